@@ -18,6 +18,7 @@ final class Dashboard implements HttpApi.Part {
             List.of("ui"), PAGE, // where Consul has its own
             List.of("ui", ""), PAGE,
             List.of("v1", "openapi.json"), new File("openapi.json", "application/json"),
+            List.of("ui", "theme.css"), new File(Page.THEME, "text/css"),
             List.of("ui", "page.css"), new File("page.css", "text/css"),
             List.of("ui", "page.js"), new File("page.js", "text/javascript"),
             List.of("ui", "uplot.css"), new File(Page.UPLOT + "uPlot.min.css", "text/css"),

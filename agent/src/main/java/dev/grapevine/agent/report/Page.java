@@ -12,7 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
@@ -25,6 +27,12 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Page {
     /** The folder of the charting library among the resources. */
     public static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+
+    /** The colors and controls of all pages, among the resources. */
+    public static final String THEME = "/dev/grapevine/agent/report/theme.css";
+
+    /** The states of a member; the theme has a color for each. */
+    private static final Set<String> STATES = Set.of("alive", "suspect", "failed", "left");
 
     private final String title;
     private final StringBuilder body = new StringBuilder();
@@ -122,9 +130,24 @@ public final class Page {
         return name.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT).replaceAll(" millis$", ", ms");
     }
 
-    /** A table; columns with nothing but numbers are aligned at the right. */
+    /** A table; columns with nothing but numbers are aligned at the right, and empty ones are left out. */
     public Page table(String heading, List<String> columns, List<List<String>> rows) {
         if (rows.isEmpty()) return this;
+        List<Integer> filled = IntStream.range(0, columns.size())
+                .filter(i -> rows.stream().anyMatch(row -> !row.get(i).isEmpty()))
+                .boxed()
+                .toList();
+        return filledTable(
+                heading,
+                cells(columns, filled),
+                rows.stream().map(row -> cells(row, filled)).toList());
+    }
+
+    private static List<String> cells(List<String> row, List<Integer> columns) {
+        return columns.stream().map(row::get).toList();
+    }
+
+    private Page filledTable(String heading, List<String> columns, List<List<String>> rows) {
         int[] widths = new int[columns.size()];
         boolean[] numbers = new boolean[widths.length];
         for (int i = 0; i < widths.length; i++) {
@@ -148,10 +171,13 @@ public final class Page {
 
     private void row(String kind, List<String> cells, boolean... numbers) {
         body.append("<tr>");
-        for (int i = 0; i < numbers.length; i++)
-            body.append("<" + kind + (numbers[i] ? ">" : " class=\"text\">"))
-                    .append(escaped(cells.get(i)))
+        for (int i = 0; i < numbers.length; i++) {
+            String cell = cells.get(i);
+            String style = STATES.contains(cell) ? "text " + cell : "text";
+            body.append("<" + kind + (numbers[i] ? ">" : " class=\"" + style + "\">"))
+                    .append(escaped(cell))
                     .append("</" + kind + ">");
+        }
         body.append("</tr>\n");
     }
 
@@ -268,7 +294,8 @@ public final class Page {
         String data = JsonMapper.builder().build().writeValueAsString(drawings).replace("<", "\\u003c");
         return "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
                 + "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><title>Grapevine: "
-                + escaped(title) + "</title>\n<style>" + resource(UPLOT + "uPlot.min.css") + resource("report.css")
+                + escaped(title) + "</title>\n<style>" + resource(UPLOT + "uPlot.min.css") + resource(THEME)
+                + resource("report.css")
                 + "</style></head>\n<body>\n" + body
                 + "<footer>Made by Grapevine. This page needs no network.</footer>\n<script>"
                 + resource(UPLOT + "uPlot.iife.min.js").replace("</script", "<\\/script")

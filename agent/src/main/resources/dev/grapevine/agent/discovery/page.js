@@ -302,8 +302,8 @@ async function sample() {
 function plot() {
   const data = [times, ...series.values()];
   if (chart) return chart.setData(data);
-  const dark = matchMedia('(prefers-color-scheme: dark)').matches;
-  const axis = { stroke: dark ? '#aaa' : '#666', grid: { stroke: dark ? '#444' : '#ddd' } };
+  const color = name => () => getComputedStyle(document.body).getPropertyValue(name); // the scheme may change
+  const axis = { stroke: color('--dim'), grid: { stroke: color('--line'), width: 1 } };
   const names = [...series.keys()];
   chart = new uPlot({
     width: find('traffic').clientWidth, height: 260, axes: [axis, { ...axis, size: 70 }],

@@ -40,7 +40,7 @@ window.cluster = (place, data) => {
     const svg = $("route"), rumor = data.rumors[$("which").value || 0]; svg.replaceChildren();
     if (!rumor) { svg.setAttribute("height", 0); return; }
     const first = rumor.heard[0].t, last = Math.max(rumor.heard.at(-1).t, first + 1e-3), pad = (last - first) * .06, from = first - pad, to = last + pad;
-    const row = n > 60 ? 10 : 20, left = 90, width = Math.max(480, Math.min(1040, innerWidth - 60)), height = n * row + 34;
+    const row = n > 60 ? 10 : 20, left = 90, width = Math.max(480, place.clientWidth), height = n * row + 34;
     svg.setAttribute("width", width); svg.setAttribute("height", height);
     const x = t => left + (t - from) / (to - from) * (width - left - 10), y = i => 10 + i * row + row / 2;
     svg.append(element("defs", {}));

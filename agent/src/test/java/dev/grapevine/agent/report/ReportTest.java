@@ -23,6 +23,14 @@ class ReportTest {
     @TempDir
     Path folder;
 
+    @Test
+    void aTableColorsStatesAndLeavesOutEmptyColumns() {
+        Page page =
+                new Page("").table("Members", List.of("name", "tags", "status"), List.of(List.of("a", "", "failed")));
+        assertThat(page.text()).contains("name  status");
+        assertThat(page.html()).contains("<td class=\"text failed\">", ".failed,");
+    }
+
     private Path report(String... words) {
         Path page = folder.resolve("page.html");
         List<String> all = new ArrayList<>(List.of(words));
