@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -189,12 +190,14 @@ final class Catalog {
         return node.member(name);
     }
 
-    /** The tags of each service, by its name. */
-    Map<String, Collection<String>> serviceTags() {
+    /** The tags of the wanted instances, by the name of their service. */
+    Map<String, Collection<String>> serviceTags(Predicate<Instance> wanted) {
         Map<String, Collection<String>> all = new TreeMap<>();
         for (String name : node.services().names()) {
-            Collection<String> tags = all.computeIfAbsent(name, none -> new TreeSet<>());
-            for (Instance each : instances(name)) tags.addAll(each.service().tags());
+            for (Instance each : instances(name))
+                if (wanted.test(each))
+                    all.computeIfAbsent(name, none -> new TreeSet<>())
+                            .addAll(each.service().tags());
         }
         return all;
     }

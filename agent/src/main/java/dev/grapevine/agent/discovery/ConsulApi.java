@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -95,8 +96,7 @@ final class ConsulApi implements HttpApi.Part {
             }
             case "force-leave" -> {
                 request.checkNoPage();
-                if (catalog.member(rest).isEmpty()) throw new Refusal(404, "there is no member '" + rest + "'");
-                yield done(node.forget(rest));
+                yield forget(rest);
             }
             case "service" -> service(request, request.part(3), request.rest(4));
             case "check" -> check(request, request.part(3), request.rest(4));
@@ -226,6 +226,14 @@ final class ConsulApi implements HttpApi.Part {
         return new Answer(status, answer.type(), answer.body(), Map.of());
     }
 
+    /** Removes a failed member with all its services. Clients ask once for each service, so they may ask again. */
+    private Answer forget(String name) {
+        Member member = catalog.member(name).orElseThrow(() -> new Refusal(404, "there is no member '" + name + "'"));
+        if (member.isLive())
+            throw new Refusal(409, name + " is alive: stop it, or remove its services at its own agent");
+        return member.status() == Status.LEFT ? Answer.EMPTY : done(node.forget(name));
+    }
+
     private static Answer done(CompletableFuture<Void> command) {
         command.orTimeout(10, TimeUnit.SECONDS).join();
         return Answer.EMPTY;
@@ -272,7 +280,7 @@ final class ConsulApi implements HttpApi.Part {
     private @Nullable Answer catalog(Request request, String what, String rest) throws Exception {
         return switch (what) {
             case "datacenters" -> Answer.json(List.of(catalog.datacenter));
-            case "services" -> all(request, Catalog.SERVICES, catalog::serviceTags);
+            case "services" -> services(request);
             case "nodes" -> all(request, Catalog.NODES, () -> filtered(request, nodes(request)));
             case "service" -> each(request, rest, found -> found.map(catalog::flat));
             case "node" -> node(request, rest, services -> byId(services, Service::id, Catalog::service));
@@ -285,13 +293,20 @@ final class ConsulApi implements HttpApi.Part {
                 request.checkWrites();
                 String name = request.json(Gone.class).node();
                 if (name == null) throw new Refusal(400, "the field Node is missing");
-                Member member =
-                        catalog.member(name).orElseThrow(() -> new Refusal(404, "there is no member '" + name + "'"));
-                if (member.isLive()) throw new Refusal(409, name + " is alive: remove its services at its own agent");
-                yield done(node.forget(name));
+                yield forget(name);
             }
             default -> null;
         };
+    }
+
+    private Answer services(Request request) throws InterruptedException {
+        String text = request.query("filter");
+        Filter filter = text == null || text.isEmpty() ? null : Filter.parse(text);
+        // Any change of an instance can change what a filter selects.
+        boolean selects = filter != null || !request.queries("node-meta").isEmpty();
+        Predicate<Instance> wanted =
+                each -> hasMeta(request, each.node()) && (filter == null || filter.matches(catalog.flat(each)));
+        return all(request, selects ? Catalog.CHECKS : Catalog.SERVICES, () -> catalog.serviceTags(wanted));
     }
 
     private Answer node(Request request, String name, Function<List<Service>, Object> services)
@@ -382,9 +397,10 @@ final class ConsulApi implements HttpApi.Part {
     }
 
     private List<Member> nodesWanted(Request request) {
-        return node.members().stream()
+        List<Member> found = node.members().stream()
                 .filter(each -> each.status() != Status.LEFT && hasMeta(request, each))
                 .toList();
+        return nearestFirst(request, found, Member::name);
     }
 
     private List<Instance> instances(Request request, String service) {
@@ -393,16 +409,17 @@ final class ConsulApi implements HttpApi.Part {
         List<Instance> found = catalog.instances(service).stream()
                 .filter(each -> each.service().tags().containsAll(tags) && hasMeta(request, each.node()))
                 .toList();
-        String near = request.query("near");
-        if (near == null || near.isEmpty()) return found;
-        return nearest(found, near.equals("_agent") ? node.name() : near);
+        return nearestFirst(request, found, each -> each.node().name());
     }
 
-    private List<Instance> nearest(List<Instance> found, String to) {
+    private <T> List<T> nearestFirst(Request request, List<T> found, Function<T, String> member) {
+        String near = request.query("near");
+        if (near == null || near.isEmpty()) return found;
+        String to = near.equals("_agent") ? node.name() : near;
         Map<String, Duration> times = new HashMap<>();
-        for (Instance each : found)
+        for (T each : found)
             times.computeIfAbsent(
-                    each.node().name(),
+                    member.apply(each),
                     name -> name.equals(to)
                             ? Duration.ZERO
                             : node.rtt(to, name)
@@ -410,7 +427,7 @@ final class ConsulApi implements HttpApi.Part {
                                     .exceptionally(unknown -> Duration.ofDays(1))
                                     .join());
         return found.stream()
-                .sorted(Comparator.comparing(each -> times.get(each.node().name())))
+                .sorted(Comparator.comparing(each -> times.get(member.apply(each))))
                 .toList();
     }
 

@@ -744,6 +744,9 @@ class AgentTest {
             browser.open(a.httpAddress() + "/");
             browser.awaitText("#services", "<b>web");
             browser.awaitText("#summary", "2 alive");
+            assertThat(browser.run("getComputedStyle(document.body).getPropertyValue('--paper')"))
+                    .as("a color that all pages share")
+                    .isNotEmpty();
             browser.run("document.querySelector('#message input').value = 'hello'");
             browser.run("document.querySelector('#message button').click()");
             browser.awaitText("#delivery", "2 of 2 members");
@@ -757,5 +760,36 @@ class AgentTest {
             assertThat(browser.run("'' + document.querySelectorAll('#members tr').length"))
                     .isEqualTo("0");
         }
+    }
+
+    @Test
+    void aFailedHostCanBeRemovedTwiceAndALiveOneNotAtAll() throws Exception {
+        Agent a = start("a", Map.of());
+        Agent b = start("b", Map.of());
+        await(a, "/v1/catalog/nodes", "\"b\"");
+        HttpRequest leave = request(a, "/v1/agent/force-leave/b")
+                .PUT(BodyPublishers.noBody())
+                .build();
+        assertThat(http.send(leave, BodyHandlers.ofString()).statusCode()).isEqualTo(409);
+        b.node().kill();
+        await(a, "/v1/members", "failed");
+        put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
+        put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
+    }
+
+    @Test
+    void theListsOfNodesAndServicesHeedNearAndFilters() throws Exception {
+        Agent a = start("a", Map.of());
+        Agent b = start("b", Map.of("tags.rack", "two"));
+        put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
+        put(b, "/v1/agent/service/register", "{\"Name\": \"mail\", \"Port\": 25}");
+        await(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
+        assertThat(get(a, "/v1/catalog/services?filter=ServicePort==80").body())
+                .contains("web")
+                .doesNotContain("mail");
+        assertThat(get(a, "/v1/catalog/services?node-meta=rack:two").body())
+                .contains("mail")
+                .doesNotContain("web");
+        assertThat(get(a, "/v1/catalog/nodes?near=b").body()).containsSubsequence("\"b\"", "\"a\"");
     }
 }
