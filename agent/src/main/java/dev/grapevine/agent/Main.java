@@ -114,7 +114,7 @@ public final class Main {
                 called == null ? new Main() : CommandSpec.create().name("grapevine"));
         if (called == null) COMMANDS.forEach((name, command) -> program.addSubcommand(name, command.get()));
         else program.addSubcommand(args[0], called.get());
-        setHeadings(program);
+        complete(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
         return program.setHelpSectionMap(help)
@@ -131,11 +131,13 @@ public final class Main {
                 .execute(args);
     }
 
-    private static void setHeadings(CommandLine command) {
+    /** Adds what all commands have in common. */
+    private static void complete(CommandLine command) {
+        command.getCommandSpec().versionProvider(new VersionLine());
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
         if (!help.exitCodeList().isEmpty()) help.exitCodeListHeading("%nExit codes:%n");
         if (help.footer().length > 0 && help.footerHeading().isEmpty()) help.footerHeading("%nExamples:%n");
-        command.getSubcommands().values().forEach(Main::setHeadings);
+        command.getSubcommands().values().forEach(Main::complete);
     }
 
     /** Prints examples without line breaks: picocli would break long ones, which users could then not copy. */

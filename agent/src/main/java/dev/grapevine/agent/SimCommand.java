@@ -25,9 +25,8 @@ import picocli.CommandLine.Command;
             BroadcastStudyCommand.class,
             VerifyCommand.class
         },
-        footerHeading = "%nExamples:%n",
         footer = {
-            "  Ten of 100 nodes crash:",
+            "  One of 100 nodes crashes:",
             "    grapevine sim run crash-ten --nodes 100 --seed 2",
             "  An epidemic among a million nodes, beside theory:",
             "    grapevine sim epidemic --nodes 1e6 --report out.html"

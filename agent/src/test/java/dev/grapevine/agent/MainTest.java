@@ -2,9 +2,15 @@ package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MainTest {
     private final StringWriter out = new StringWriter();
@@ -36,6 +42,34 @@ class MainTest {
     void namingNoCommandIsWrongUsage() {
         assertThat(run()).isEqualTo(ExitCode.WRONG_USAGE);
         assertOneLineOnErrOnly();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "tap serf --version, 0, on Java",
+        "tap --help, 0, Examples:",
+        "members --help, 0, 127.0.0.1:7946",
+        "tap serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",
+        "tap serf 127.0.0.1:1 --every 0s, 2, at least 1ms",
+        "tap serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
+        "tap redis, 2, name one node",
+        "tap bitcoin 127.0.0.1 --at 127.0.0.2, 2, name one node",
+        "sim trace plan --nodes 10 --until 1500ms, 0, n0",
+        "sim hunt swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
+        "replay none --until 2s, 2, none does not exist",
+        "demo broadcast --budget 200KB/s --nodes 1, 2, --nodes must be"
+    })
+    void theSameOptionMeansTheSameInEachCommand(String line, int exit, String said) {
+        assertThat(run(line.split(" "))).as("%s", err).isEqualTo(exit);
+        assertThat((exit == ExitCode.DONE ? out : err).toString()).contains(said);
+    }
+
+    @Test
+    void theAgentTakesItsClusterAndKeyLikeTheCommandsThatAskIt(@TempDir Path folder) throws IOException {
+        Path key = Files.writeString(folder.resolve("key"), "ab".repeat(32));
+        assertThat(run("agent", "--cluster=shop", "--key-file=" + key, "--print-config"))
+                .isZero();
+        assertThat(out.toString()).containsPattern("cluster +shop").containsPattern("key +.set. +command line");
     }
 
     private int run(String... args) {

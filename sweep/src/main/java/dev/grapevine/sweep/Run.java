@@ -47,7 +47,7 @@ public record Run(String source, String text, Map<String, String> settings, long
                     measures.stream().map(name -> "").toList(), why.strip().replaceAll("\\R+\\s*", "; "));
         } catch (OutOfMemoryError full) {
             throw new IllegalStateException(
-                    "not enough memory for this many runs at once: use fewer --jobs, or set GRAPEVINE_OPTS=-Xmx...",
+                    "not enough memory for this many runs at once: use fewer --threads, or set GRAPEVINE_OPTS=-Xmx...",
                     full);
         }
     }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         footer = {
             "  grapevine demo broadcast",
             "  grapevine demo broadcast --nodes 50 --guarantee ordered --loss 5% --kill 3 --report tree.html",
-            "  grapevine demo broadcast --guarantee best-effort --coverage 99.9% --budget 200000 --loss 5%",
+            "  grapevine demo broadcast --guarantee best-effort --coverage 99.9% --budget 200KB/s --loss 5%",
             "  grapevine demo broadcast --nodes 200 --partial",
             "  grapevine demo broadcast --nodes 20 --size 1MB --messages 50 --senders 5 --json"
         })
@@ -66,8 +66,12 @@ public final class BroadcastCommand implements Callable<Integer> {
                     + " (default: 0).")
     double coverage;
 
-    @Option(names = "--budget", paramLabel = "N", description = "Most bytes a second and node for topics; 0: no limit.")
-    long budget;
+    @Option(
+            names = "--budget",
+            paramLabel = "RATE",
+            converter = Numbers.Rate.class,
+            description = "What a node may send for topics, such as 200KB/s (default: no limit).")
+    int budget;
 
     @Option(names = "--kill", paramLabel = "N", description = "Nodes that crash after a third of the messages.")
     int kill;

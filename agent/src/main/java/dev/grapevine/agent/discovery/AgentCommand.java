@@ -1,11 +1,13 @@
 package dev.grapevine.agent.discovery;
 
 import dev.grapevine.agent.ExitCode;
+import dev.grapevine.agent.report.Keys;
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.report.Page;
 import dev.grapevine.agent.serf.Signals;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +22,18 @@ public final class AgentCommand implements Callable<Integer> {
     public static final String NAME = "agent";
 
     private static final Map<String, String> SETTINGS = Map.of(
-            "--name", "name", "--bind", "bind", "--join", "join", "--http", "http.address", "--dns", "dns.address");
+            "--name",
+            "name",
+            "--cluster",
+            "cluster",
+            "--bind",
+            "bind",
+            "--join",
+            "join",
+            "--http",
+            "http.address",
+            "--dns",
+            "dns.address");
 
     private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
 
@@ -42,7 +55,13 @@ public final class AgentCommand implements Callable<Integer> {
                         .description("Show this help message and exit.")
                         .build())
                 .addOption(text("--name", "NAME", "Unique in the cluster (default: this host's name)."))
-                .addOption(text("--bind", "ADDRESS[:PORT]", "Where other members reach this one."))
+                .addOption(text("--cluster", "NAME", "The cluster's name (default: default)."))
+                .addOption(text(
+                        "--key-file",
+                        "FILE",
+                        "A file with the cluster's key (default: the key in the variable GRAPEVINE_KEY)."))
+                .addOption(text(
+                        "--bind", "ADDRESS[:PORT]", "Where other members reach this one (default: 127.0.0.1:7946)."))
                 .addOption(OptionSpec.builder("--join")
                         .type(List.class)
                         .auxiliaryTypes(String.class)
@@ -51,8 +70,8 @@ public final class AgentCommand implements Callable<Integer> {
                         .hideParamSyntax(true)
                         .description("Members to join. Their port is that of --bind unless you name it.")
                         .build())
-                .addOption(text("--http", "ADDRESS:PORT", "Where programs ask by HTTP."))
-                .addOption(text("--dns", "ADDRESS:PORT", "Where programs ask by DNS."))
+                .addOption(text("--http", "ADDRESS:PORT", "Where programs ask by HTTP (default: 127.0.0.1:8500)."))
+                .addOption(text("--dns", "ADDRESS:PORT", "Where programs ask by DNS (default: 127.0.0.1:8600)."))
                 .addOption(OptionSpec.builder("--config")
                         .type(Path.class)
                         .paramLabel("FILE")
@@ -79,6 +98,9 @@ public final class AgentCommand implements Callable<Integer> {
         SETTINGS.forEach((option, setting) -> {
             if (given.hasMatchedOption(option)) options.put(setting, given.matchedOptionValue(option, ""));
         });
+        String keyFile = given.matchedOptionValue("--key-file", null);
+        if (keyFile != null)
+            options.put("key", Base64.getEncoder().encodeToString(Keys.first(Path.of(keyFile), output)));
         Path config = given.matchedOptionValue("--config", null);
         Supplier<Settings> sources = () -> Settings.of(options, config, System.getenv());
         Settings settings = output.checked(sources);

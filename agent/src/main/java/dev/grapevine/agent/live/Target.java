@@ -16,7 +16,6 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -28,10 +27,9 @@ final class Target {
 
     @Option(
             names = "--at",
-            required = true,
-            paramLabel = "HOST:PORT",
-            description = "Any node of the cluster; the default port is " + DEFAULT_PORT + ".")
-    private String at = "";
+            paramLabel = "HOST[:PORT]",
+            description = "Any node of the cluster (default: ${DEFAULT-VALUE}).")
+    private String at = "127.0.0.1:" + DEFAULT_PORT;
 
     @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
     private String cluster = "default";
@@ -101,11 +99,7 @@ final class Target {
     private @Nullable KeyRing keys(Output output) throws IOException {
         String text = System.getenv(KEY_VARIABLE);
         try {
-            if (keyFile != null) {
-                List<byte[]> keys = Keys.read(List.of(keyFile));
-                if (keys.isEmpty()) throw output.wrong("--key-file " + keyFile + " is empty");
-                return KeyRing.of(keys.getFirst());
-            }
+            if (keyFile != null) return KeyRing.of(Keys.first(keyFile, output));
             return text == null || text.isBlank() ? null : KeyRing.of(Keys.key(text.strip(), KEY_VARIABLE));
         } catch (RecordingException wrong) {
             throw output.wrong(wrong.getMessage());

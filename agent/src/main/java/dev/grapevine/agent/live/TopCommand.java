@@ -3,8 +3,10 @@ package dev.grapevine.agent.live;
 import dev.grapevine.agent.ExitCode;
 import dev.grapevine.agent.report.Numbers;
 import dev.grapevine.agent.report.Output;
+import dev.grapevine.agent.report.Pace;
 import dev.grapevine.node.Report;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,7 @@ public final class TopCommand implements Callable<Integer> {
     private Target target = new Target();
 
     @Mixin
-    private Pace pace = new Pace();
+    private Pace pace = new Pace(Duration.ofSeconds(1));
 
     @Mixin
     private Output output = new Output();
@@ -38,7 +40,7 @@ public final class TopCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        pace.keep(output, this::look);
+        pace.keep(output, this::look, Thread::sleep);
         return ExitCode.DONE;
     }
 
@@ -58,7 +60,7 @@ public final class TopCommand implements Callable<Integer> {
                 .toList();
         before = report.counters();
         beforeNanos = now;
-        output.clear();
+        if (!pace.isOnce()) output.clear();
         output.show(report, MembersCommand.page(report).records("Counters", rows), true);
     }
 }

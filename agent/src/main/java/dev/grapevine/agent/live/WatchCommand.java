@@ -2,9 +2,11 @@ package dev.grapevine.agent.live;
 
 import dev.grapevine.agent.ExitCode;
 import dev.grapevine.agent.report.Output;
+import dev.grapevine.agent.report.Pace;
 import dev.grapevine.agent.report.Page;
 import dev.grapevine.node.Report;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
@@ -26,7 +28,7 @@ public final class WatchCommand implements Callable<Integer> {
     private Target target = new Target();
 
     @Mixin
-    private Pace pace = new Pace();
+    private Pace pace = new Pace(Duration.ofSeconds(1));
 
     @Mixin
     private Output output = new Output();
@@ -39,7 +41,7 @@ public final class WatchCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        pace.keep(output, this::look);
+        pace.keep(output, this::look, Thread::sleep);
         return ExitCode.DONE;
     }
 

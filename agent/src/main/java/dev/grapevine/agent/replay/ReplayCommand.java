@@ -2,6 +2,7 @@ package dev.grapevine.agent.replay;
 
 import dev.grapevine.agent.ExitCode;
 import dev.grapevine.agent.report.Keys;
+import dev.grapevine.agent.report.Numbers;
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  To the first failure, with the reasons:",
             "    grapevine replay rec/node-3-1764100000000 --break failed",
             "  All nodes at 2.5 s:",
-            "    grapevine replay --cluster rec --until 2.5"
+            "    grapevine replay --cluster rec --until 2.5s"
         })
 public final class ReplayCommand implements Callable<Integer> {
     private static final long CLOSING_NANOS = 250_000_000;
@@ -51,7 +52,11 @@ public final class ReplayCommand implements Callable<Integer> {
     @Option(names = "--cluster", paramLabel = "DIR", description = "Replay all recordings there: the whole cluster.")
     private @Nullable Path cluster;
 
-    @Option(names = "--until", paramLabel = "SECONDS", description = "Stop at this time of the node or cluster.")
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            converter = Numbers.Seconds.class,
+            description = "Stop at this time of the node or cluster.")
     private @Nullable Double until;
 
     @Option(

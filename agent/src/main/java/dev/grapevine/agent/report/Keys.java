@@ -17,6 +17,17 @@ public final class Keys {
 
     private Keys() {}
 
+    /** The first key in the file of {@code --key-file}. A file without one counts as a wrong command line. */
+    public static byte[] first(Path file, Output output) throws IOException {
+        try {
+            List<byte[]> keys = read(List.of(file));
+            if (keys.isEmpty()) throw output.wrong("--key-file " + file + " is empty");
+            return keys.getFirst();
+        } catch (RecordingException wrong) {
+            throw output.wrong(wrong.getMessage());
+        }
+    }
+
     /**
      * The keys in these files.
      *
@@ -25,7 +36,8 @@ public final class Keys {
     public static List<byte[]> read(List<Path> files) throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (Path file : files) {
-            if (!Files.isReadable(file)) throw new RecordingException("cannot read the key file " + file);
+            if (!Files.isReadable(file) || Files.isDirectory(file))
+                throw new RecordingException("cannot read the key file " + file);
             byte[] content = Files.readAllBytes(file);
             if (content.length == KeyRing.KEY_BYTES) {
                 keys.add(content);

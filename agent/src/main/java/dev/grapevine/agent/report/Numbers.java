@@ -104,6 +104,26 @@ public final class Numbers {
         }
     }
 
+    /** Reads bytes a second: {@code 2KB/s}. */
+    public static final class Rate implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return new Size().convert(text.replaceFirst("/s$", ""));
+        }
+    }
+
+    /** Reads a moment of a run, in seconds: {@code 2.5} as the output has it, or a time such as {@code 2500ms}. */
+    public static final class Seconds implements ITypeConverter<Double> {
+        @Override
+        public Double convert(String text) {
+            try {
+                return new BigDecimal(text).doubleValue();
+            } catch (NumberFormatException withUnit) {
+                return new Time().convert(text).toNanos() / 1e9;
+            }
+        }
+    }
+
     private static long scaled(String text, Map<String, Long> units, String example) {
         Matcher parts = SCALED.matcher(text.toLowerCase(Locale.ROOT));
         Long unit = parts.matches() ? units.get(parts.group(2)) : null;

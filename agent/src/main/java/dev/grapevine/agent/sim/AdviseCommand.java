@@ -17,7 +17,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -49,20 +48,12 @@ public final class AdviseCommand implements Callable<Integer> {
     @Option(
             names = "--budget",
             paramLabel = "RATE",
-            converter = Rate.class,
+            converter = Numbers.Rate.class,
             description = "What a node may send, such as 2KB/s, without your own messages.")
     private @Nullable Integer budget;
 
     @Mixin
     private Output output = new Output();
-
-    /** Reads {@code 2KB/s}. */
-    static final class Rate implements ITypeConverter<Integer> {
-        @Override
-        public Integer convert(String text) {
-            return new Numbers.Size().convert(text.replaceFirst("/s$", ""));
-        }
-    }
 
     /** A profile in the answer. Its time is null if not all nodes learned of each crash within a minute. */
     record Choice(

@@ -10,8 +10,11 @@ import picocli.CommandLine.Option;
 
 /** Where many simulations run. */
 final class EngineOptions {
-    @Option(names = "--jobs", paramLabel = "J", description = "Runs side by side (default: one per processor).")
-    int jobs = Runtime.getRuntime().availableProcessors();
+    @Option(
+            names = {"--threads", "--jobs"},
+            paramLabel = "T",
+            description = "Runs side by side (default: one per processor).")
+    int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(
             names = "--spark",
@@ -23,7 +26,7 @@ final class EngineOptions {
     /** How long the runs take if they need so much processor time. */
     String time(double seconds) {
         return spark == null
-                ? words(seconds / jobs) + " on " + Numbers.count(jobs, "thread")
+                ? words(seconds / threads) + " on " + Numbers.count(threads, "thread")
                 : words(seconds) + " of processor time";
     }
 
@@ -36,8 +39,8 @@ final class EngineOptions {
     }
 
     Engine open(Output output) {
-        output.within("--jobs", jobs, 1, 1024);
-        if (spark == null) return new Threads(jobs);
+        output.within("--threads", threads, 1, 1024);
+        if (spark == null) return new Threads(threads);
         try {
             return new Spark(spark);
         } catch (NoClassDefFoundError absent) {

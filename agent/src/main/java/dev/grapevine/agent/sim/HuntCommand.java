@@ -35,7 +35,10 @@ public final class HuntCommand implements Callable<Integer> {
     @Option(names = "--seeds", paramLabel = "N", required = true, description = "How many seeds to run.")
     private long seeds;
 
-    @Option(names = "--first", paramLabel = "S", description = "The first of them (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = {"--seed", "--first"},
+            paramLabel = "S",
+            description = "The first of them (default: ${DEFAULT-VALUE}).")
     private long first = 1;
 
     @Mixin
@@ -56,7 +59,7 @@ public final class HuntCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException, IOException {
         output.within("--seeds", seeds, 1, 1e15);
-        output.within("--jobs", engines.jobs, 1, 1024);
+        output.within("--threads", engines.threads, 1, 1024);
         AtomicLong done = new AtomicLong();
         long began = System.nanoTime();
         try (Interruption interruption = new Interruption()) {
@@ -85,7 +88,7 @@ public final class HuntCommand implements Callable<Integer> {
 
     private Hunt.@Nullable Found hunt(AtomicBoolean stop, LongConsumer done) throws InterruptedException {
         Hunt hunt = new Hunt(options.scenario, options.settings());
-        if (engines.spark == null) return hunt.run(first, seeds, engines.jobs, stop, done);
+        if (engines.spark == null) return hunt.run(first, seeds, engines.threads, stop, done);
         try (Engine engine = engines.open(output)) {
             long[] count = {0};
             OptionalLong broken = Seeds.firstBroken(

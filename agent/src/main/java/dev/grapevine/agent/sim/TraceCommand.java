@@ -2,6 +2,7 @@ package dev.grapevine.agent.sim;
 
 import dev.grapevine.agent.ExitCode;
 import dev.grapevine.agent.report.Interruption;
+import dev.grapevine.agent.report.Numbers;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioException;
 import dev.grapevine.sim.scenario.ScenarioRun;
@@ -23,17 +24,21 @@ import picocli.CommandLine.Spec;
         description =
                 "Print a transcript of a run: the time in seconds, the node, and the messages that it sent or got.",
         mixinStandardHelpOptions = true,
-        footer = {"  grapevine sim trace swarm --seed 7 --until 3 --node 2", ScenarioOptions.LIST})
+        footer = {"  grapevine sim trace swarm --seed 7 --until 3s --node 2", ScenarioOptions.LIST})
 public final class TraceCommand implements Callable<Integer> {
     private static final long SLICE_NANOS = 100_000_000L;
 
     @Mixin
     private ScenarioOptions options = new ScenarioOptions();
 
-    @Option(names = "--seed", paramLabel = "S", required = true, description = "The seed of the run.")
-    private long seed;
+    @Option(names = "--seed", paramLabel = "N", description = "The seed of the run (default: 1).")
+    private long seed = 1;
 
-    @Option(names = "--until", paramLabel = "SECONDS", description = "Stop there (default: at the end).")
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            converter = Numbers.Seconds.class,
+            description = "Stop there (default: at the end).")
     private double until = Double.MAX_VALUE;
 
     @Option(names = "--node", paramLabel = "N", description = "Only this node: 7 for n7 (default: all).")

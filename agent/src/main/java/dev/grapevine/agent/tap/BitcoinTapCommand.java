@@ -25,7 +25,10 @@ import picocli.CommandLine.Parameters;
             "  grapevine tap bitcoin 127.0.0.1 --network regtest --once --json"
         })
 public final class BitcoinTapCommand implements Callable<Integer> {
-    @Parameters(paramLabel = "HOST[:PORT]", description = "Any node; by default at the port of its network.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "HOST[:PORT]",
+            description = "Any node; by default at the port of its network.")
     private String at = "";
 
     @Option(
@@ -45,7 +48,7 @@ public final class BitcoinTapCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        InetSocketAddress address = output.address(at, network.port());
+        InetSocketAddress address = looks.first(output, at, network.port());
         Address first = Address.of(address.getAddress().getAddress(), address.getPort());
         try (BitcoinTap tap = new BitcoinTap(first, network, map)) {
             return looks.show(output, tap);

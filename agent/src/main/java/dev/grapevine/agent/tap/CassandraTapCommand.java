@@ -31,7 +31,10 @@ import picocli.CommandLine.Parameters;
 public final class CassandraTapCommand implements Callable<Integer> {
     private static final int PORT = 7000;
 
-    @Parameters(paramLabel = "HOST[:PORT]", description = "Any node; its storage port, not the one for clients.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "HOST[:PORT]",
+            description = "Any node; its storage port, not the one for clients.")
     private String at = "";
 
     @Option(
@@ -75,9 +78,9 @@ public final class CassandraTapCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Address contact = address(at, PORT);
-        Address here = listen == null ? CassandraObserver.towards(contact) : address(listen, 0);
-        Address seen = advertise == null ? here : address(advertise, here.port());
+        Address contact = address(looks.first(output, at, PORT));
+        Address here = listen == null ? CassandraObserver.towards(contact) : address(output.address(listen, 0));
+        Address seen = advertise == null ? here : address(output.address(advertise, here.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
         try (CassandraTap tap = new CassandraTap(contact, listener -> {
             try {
@@ -101,8 +104,7 @@ public final class CassandraTapCommand implements Callable<Integer> {
         }
     }
 
-    private Address address(String text, int port) {
-        InetSocketAddress address = output.address(text, port);
+    private static Address address(InetSocketAddress address) {
         return Address.of(address.getAddress().getAddress(), address.getPort());
     }
 }

@@ -18,8 +18,7 @@ import redis.clients.jedis.HostAndPort;
         description = {
             "Look into a running Redis or Valkey cluster: its nodes, their slots, and who believes what of whom.",
             "It asks by client commands only and changes nothing, unless you give --join: then it becomes a member"
-                    + " without",
-            "data, and sees failovers step by step. When it ends, it makes all nodes forget it."
+                    + " without data, and sees failovers step by step. When it ends, it makes all nodes forget it."
         },
         mixinStandardHelpOptions = true,
         footer = {
@@ -32,7 +31,7 @@ public final class RedisTapCommand implements Callable<Integer> {
     private static final int TIMEOUT_MILLIS = 5_000;
     private static final int MOST_PORT = 55_535; // the port for the other nodes is 10,000 higher
 
-    @Parameters(paramLabel = "HOST[:PORT]", description = "Any node; its port for clients.")
+    @Parameters(arity = "0..1", paramLabel = "HOST[:PORT]", description = "Any node; its port for clients.")
     private String at = "";
 
     @Option(
@@ -54,7 +53,7 @@ public final class RedisTapCommand implements Callable<Integer> {
 
     @Option(
             names = "--listen",
-            paramLabel = "ADDRESS",
+            paramLabel = "ADDRESS[:PORT]",
             description = "With --join: where the nodes reach this program. Its port for them is 10,000 higher.")
     private String listen = "0.0.0.0:0";
 
@@ -67,7 +66,7 @@ public final class RedisTapCommand implements Callable<Integer> {
     @Override
     @SuppressWarnings("deprecation") // Jedis' newer options cannot use the keys that Java is started with
     public Integer call() throws IOException, InterruptedException {
-        var address = output.address(at, PORT);
+        var address = looks.first(output, at, PORT);
         String password = System.getenv("REDISCLI_AUTH");
         if (user != null && password == null)
             throw output.wrong("--user needs the password in the variable REDISCLI_AUTH");

@@ -13,9 +13,11 @@ import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,11 +59,7 @@ final class SerfTap {
         Set<String> left = new HashSet<>(serf(state).leftMembers());
         for (NodeState each : state.nodes()) {
             if (each.addr() == null) continue;
-            members.add(new Seen(
-                    each.name(),
-                    address(each).toString().replaceFirst("^/", ""),
-                    status(each, left),
-                    Meta.decode(each.meta())));
+            members.add(new Seen(each.name(), text(address(each)), status(each, left), Meta.decode(each.meta())));
             if (each.state() <= 1) alive.add(each);
         }
         members.sort(Comparator.comparing(Seen::name));
@@ -71,8 +69,7 @@ final class SerfTap {
         List<Happened> events = new ArrayList<>();
         for (PushPullState.Slot slot : recent)
             for (PushPullState.Recorded event : slot.events()) events.add(happened(slot.lTime(), event));
-        return new ClusterView(
-                "Serf", first.toString().replaceFirst("^.*/", ""), members, views(alive), List.of(), events);
+        return new ClusterView("Serf", text(first), members, views(alive), List.of(), events);
     }
 
     private static Happened happened(long logicalTime, PushPullState.Recorded event) {
@@ -130,9 +127,14 @@ final class SerfTap {
                 : new PushPullState(0, 0, 0, Map.of(), List.of(), List.of());
     }
 
-    private PushPull ask(InetSocketAddress member) throws IOException {
+    private static String text(InetSocketAddress address) {
+        return address.toString().replaceFirst("^.*/", "");
+    }
+
+    private PushPull ask(InetSocketAddress address) throws IOException {
+        String member = text(address);
         try (Socket socket = new Socket()) {
-            socket.connect(member, TIMEOUT_MILLIS);
+            socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             Bytes question = codec.seal(new PushPull(false, List.of(), Bytes.EMPTY), true);
             socket.getOutputStream().write(question.array());
@@ -155,6 +157,10 @@ final class SerfTap {
                     case Outcome.More more -> {}
                 }
             }
+        } catch (ConnectException refused) {
+            throw new IOException("nothing listens at " + member, refused);
+        } catch (SocketTimeoutException silent) {
+            throw new IOException(member + " does not answer within " + TIMEOUT_MILLIS / 1000 + " s", silent);
         }
     }
 }

@@ -34,7 +34,10 @@ import picocli.CommandLine.Parameters;
 public final class SerfTapCommand implements Callable<Integer> {
     private static final int PORT = 7946;
 
-    @Parameters(paramLabel = "HOST[:PORT]", description = "Any member; its gossip port, not the one for RPC.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "HOST[:PORT]",
+            description = "Any member; its gossip port, not the one for RPC.")
     private String at = "";
 
     @Option(names = "--key-file", paramLabel = "FILE", description = "The cluster's key in Base64, if it is encrypted.")
@@ -52,12 +55,14 @@ public final class SerfTapCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         SerfTap tap = new SerfTap(output.checked(this::codec));
-        InetSocketAddress address = output.address(at, PORT);
+        InetSocketAddress address = looks.first(output, at, PORT);
         return looks.show(output, () -> tap.look(address));
     }
 
     private StreamCodec codec() {
         List<Bytes> keys = new ArrayList<>();
+        if (keyFile != null && !Files.isReadable(keyFile))
+            throw new IllegalArgumentException("cannot read the key file " + keyFile);
         if (keyFile != null)
             try {
                 byte[] key =

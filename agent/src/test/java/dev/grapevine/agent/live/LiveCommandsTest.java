@@ -79,7 +79,7 @@ class LiveCommandsTest {
             Ran ran = run("top", at(a), "--times=2", "--every=50ms", "--json");
             assertThat(ran.exit()).describedAs(ran.err()).isZero();
             assertThat(ran.out()).contains("\"members_alive\" : 1");
-            assertThat(run("top", at(a), "--times=1").out()).contains("per second", "members_alive");
+            assertThat(run("top", at(a), "--once").out()).contains("per second", "members_alive");
         }
     }
 
@@ -142,7 +142,7 @@ class LiveCommandsTest {
         "--at=:7946, unknown host",
         "--at=no.such.host.invalid, unknown host",
         "--at=127.0.0.1:99999, no address like",
-        "--json, Missing required option"
+        "--key-file=., cannot read the key file"
     })
     void badInputGetsOneLineAndExitCode2(String option, String reason) {
         Ran ran = run("members", option);

@@ -59,13 +59,13 @@ class ScenarioCommandTest {
                 "run crash-ten --seed seven",
                 "run crash-ten --report /nowhere/at/all.html",
                 "hunt swarm --seeds 0",
-                "hunt swarm --seeds 5 --jobs 0",
+                "hunt swarm --seeds 5 --threads 0",
                 "hunt nonesuch --seeds 5",
                 "sweep nonesuch",
                 "sweep lan --at-most 20",
-                "sweep lan --jobs 0 --table target/none.csv",
+                "sweep lan --threads 0 --table target/none.csv",
                 "what-if nonesuch",
-                "trace swarm",
+                "trace swarm --until soon",
                 "trace swarm --seed 1 --node 99",
                 "trace swarm --seed 1 --until 0"
             })
@@ -148,7 +148,7 @@ class ScenarioCommandTest {
     @Test
     void aHuntFindsAFailureShrinksItAndPrintsHowToReplayIt() throws IOException {
         String source = file(SMALL);
-        assertThat(run("hunt", source, "--seeds", "3", "--jobs", "2", "--set", "expect.converged-within=1ms"))
+        assertThat(run("hunt", source, "--seeds", "3", "--threads", "2", "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("Seed 1 breaks a rule", "BROKEN converged-within");
         String again = out.toString()
