@@ -62,6 +62,7 @@ final class Contacts {
 
     private final Envelope envelope;
     private final int maxPacketBytes;
+    private final long silenceNanos;
     private final Secret secret;
     private final long[] bad = new long[Reason.values().length];
     private final long[] reported = new long[bad.length]; // bad packets already reported in an event
@@ -88,7 +89,9 @@ final class Contacts {
     private int senderKeyId;
     private int allowance; // bytes that may still go to an unproven sender
 
-    Contacts(Envelope envelope, int maxPacketBytes) {
+    /** @param silenceNanos after this time without a packet, a sender has to prove that it still runs */
+    Contacts(Envelope envelope, int maxPacketBytes, long silenceNanos) {
+        this.silenceNanos = silenceNanos;
         this.envelope = envelope;
         this.maxPacketBytes = maxPacketBytes;
         secret = envelope.secret();
@@ -162,15 +165,32 @@ final class Contacts {
         try {
             Purpose purpose = envelope.purpose(packet);
             ByteBuffer body = unseal(purpose, packet);
-            if (!envelope.isIntroduced(packet)) return purpose == Purpose.STRANGER ? null : body;
-            introduced(from, Introduction.decode(body, envelope.sealed()), purpose == Purpose.STRANGER);
-            // Anybody may have recorded a packet for strangers, so only its introduction counts.
-            return purpose == Purpose.STRANGER || !body.hasRemaining() ? null : body;
+            Introduction introduction =
+                    envelope.isIntroduced(packet) ? Introduction.decode(body, envelope.sealed()) : null;
+            // Anybody may have recorded a packet that is not fresh, so only its introduction counts.
+            boolean fresh = purpose != Purpose.STRANGER && isFresh(from, introduction);
+            if (introduction != null) introduced(from, introduction, !fresh);
+            boolean asks = introduction != null && introduction.cookie() != 0;
+            if (!fresh && !asks && purpose != Purpose.STRANGER && mayReply()) introduce(from, cookie(from, nowNanos));
+            return fresh && (introduction == null || body.hasRemaining()) ? body : null;
         } catch (MalformedPacketException e) {
             bad(e.reason(), from);
             if (shouldAnswer(e.reason(), packet) && mayReply()) introduce(from, 0);
             return null;
         }
+    }
+
+    /**
+     * No later packet overtakes the last ones of a process, so somebody could hold them back for any time. A sender that
+     * was silent for long therefore counts again only when it returns a cookie.
+     */
+    private boolean isFresh(Address from, @Nullable Introduction introduction) {
+        if (!envelope.sealed()) return true;
+        boolean fresh = nowNanos - window.freshNanos(senderSalt) < silenceNanos
+                || introduction != null
+                        && (held.containsKey(introduction.echo()) || isCookie(from, introduction.echo()));
+        if (fresh) window.fresh(senderSalt, nowNanos);
+        return fresh;
     }
 
     /**

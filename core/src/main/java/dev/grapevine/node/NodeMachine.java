@@ -58,6 +58,7 @@ public final class NodeMachine implements Machine {
     private static final int PART_HEADER_BYTES = 8; // type and length of a message, with some reserve
     private static final int MAX_MESSAGES = 4096; // in one packet of a stream
     private static final int MANY_EFFECTS = 256;
+    private static final long JUMP_MILLIS = 1_000;
 
     private final NodeSettings settings;
     private final Envelope envelope;
@@ -101,7 +102,8 @@ public final class NodeMachine implements Machine {
                 PROTOCOL);
         envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
-        contacts = new Contacts(envelope, settings.maxPacketBytes());
+        contacts = new Contacts(
+                envelope, settings.maxPacketBytes(), settings.parts().dayNanos() / 2);
         writer = new PacketWriter(
                 envelope, contacts, settings.maxPacketBytes(), membership.queue(), membership::transmissions);
         streams = new NodeStreams(new Arrivals(), writer, envelope);
@@ -136,7 +138,7 @@ public final class NodeMachine implements Machine {
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
             case Input.Commanded(long id, Command command) -> command(id, command);
             case Input.WallClock(long epochMillis) -> {
-                context.wallClock(epochMillis);
+                if (context.wallClock(epochMillis)) protocols.clockJumped(context);
                 contacts.wallClock(epochMillis);
                 membership.wallClock(epochMillis, nowNanos);
             }
@@ -432,9 +434,12 @@ public final class NodeMachine implements Machine {
             return nowNanos;
         }
 
-        void wallClock(long epochMillis) {
+        /** Returns whether the clock has jumped. */
+        boolean wallClock(long epochMillis) {
+            boolean jumped = this.epochMillis != 0 && Math.abs(epochMillis - epochMillis()) > JUMP_MILLIS;
             this.epochMillis = epochMillis;
             epochNanos = nowNanos;
+            return jumped;
         }
 
         @Override

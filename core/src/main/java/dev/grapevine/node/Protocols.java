@@ -268,6 +268,11 @@ final class Protocols {
             if (each.nextDeadlineNanos <= node.nowNanos()) each.give(new Input.Tick<>(), node);
     }
 
+    /** Lets each protocol see each jump by itself. Otherwise a clock that is set back would hide a sleep after it. */
+    void clockJumped(Surroundings node) {
+        for (Runner<?, ?> each : all) tick(each, node);
+    }
+
     /** The node has handled an input. Messages that waited only for its end leave now, without another wakeup. */
     void send(Surroundings node) {
         if (topics.protocol.nextDeadlineNanos() <= node.nowNanos()) tick(topics, node);

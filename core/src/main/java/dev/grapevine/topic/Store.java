@@ -77,7 +77,7 @@ final class Store {
         // Messages older than an expired one have expired everywhere. If memory ran out, ordered topics must also skip
         // them.
         boolean over = expired ? feed.isReliable() : feed.isOrdered();
-        if (over && sequence > feed.low + 1 && sequence <= feed.low + Feed.AHEAD) lose(feed, sequence - 1);
+        if (over && sequence > feed.low + 1 && sequence <= feed.low + Feed.AHEAD) giveUpBefore(feed, sequence);
         Feed.Kept gone = feed.kept.get(sequence);
         if (gone == null) return;
         if (gone.content != null && contents.abandon(feed, sequence, gone.content)) loseContent(feed, sequence);
@@ -153,6 +153,13 @@ final class Store {
         skip(feed, last);
     }
 
+    /** Gives up the messages before this one. They are no loss if even this one is from before the node joined. */
+    private void giveUpBefore(Feed feed, long sequence) {
+        Feed.Kept next = feed.kept.get(sequence);
+        if (next != null && next.bornNanos < turn.linkedNanos) skip(feed, sequence - 1);
+        else lose(feed, sequence - 1);
+    }
+
     /** Continues after {@code last}. The missing messages before it do not concern this node. */
     void skip(Feed feed, long last) {
         feed.giveUp(last);
@@ -199,7 +206,7 @@ final class Store {
         if (feed.low == 0 && !feed.above.isEmpty() && feed.above.first() <= Feed.AHEAD) {
             if (turn.nowNanos < feed.touchedNanos + SETTLE_NANOS)
                 next = Math.min(next, feed.touchedNanos + SETTLE_NANOS);
-            else lose(feed, feed.above.first() - 1);
+            else giveUpBefore(feed, feed.above.first());
         }
         if (!feed.kept.isEmpty()) return next;
         long untilNanos = feed.newestNanos + windowNanos + turn.settings.rememberNanos();

@@ -26,6 +26,7 @@ final class TopicTurn {
     private static final long WAKING_NANOS = 1_000_000_000L;
     private static final long MINUTE_NANOS = 60_000_000_000L;
     static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
+    private static final int CATCHES_UP = 2; // each second among the others makes up for so many of absence
     private static final int MOST_PAUSES = 4; // between two packets of a flow
     private static final int LEAST_WINDOW = 40; // more than a child may leave unconfirmed
 
@@ -99,6 +100,8 @@ final class TopicTurn {
         if (isSetRight || jumped < 0) return;
         // The node's own clock stopped while its machine was suspended. Messages from that time concern the node.
         missedNanos -= jumped * 1_000_000;
+        returnedNanos -= jumped * 1_000_000;
+        awaySinceNanos -= jumped * 1_000_000;
         woke(jumped * 1_000_000);
         if (linkedNanos == Long.MAX_VALUE) return;
         linkedNanos -= jumped * 1_000_000;
@@ -132,11 +135,15 @@ final class TopicTurn {
         return nowNanos - ageMillis * 1_000_000L - (nowNanos - wokeNanos < WAKING_NANOS ? waitedNanos : 0);
     }
 
-    /** This node received nothing for {@code nanos}. */
+    /** This node received nothing for {@code nanos}. Absences add up if it had no time to catch up between them. */
     void away(long nanos) {
-        awaySinceNanos = nowNanos - nanos;
+        long behindNanos = 0;
+        long gapNanos = nowNanos - nanos - returnedNanos; // negative if two signs show the same absence
+        if (gapNanos < MINUTE_NANOS && missedNanos < returnedNanos)
+            behindNanos = returnedNanos - awaySinceNanos + Math.min(gapNanos, -CATCHES_UP * gapNanos);
+        awaySinceNanos = nowNanos - nanos - Math.max(0, behindNanos);
         returnedNanos = nowNanos;
-        if (nanos >= settings.compareNanos() && linkedNanos != Long.MAX_VALUE) missed();
+        if (nowNanos - awaySinceNanos >= settings.compareNanos() && linkedNanos != Long.MAX_VALUE) missed();
     }
 
     /** A peer has forgotten sources whose newest message is older than {@code nanos}. */

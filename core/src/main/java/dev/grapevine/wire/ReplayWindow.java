@@ -5,7 +5,7 @@ import java.util.Arrays;
 /**
  * Detects replayed packets. For each sender it stores the newest counter and which of the {@value #WIDTH} before it
  * have arrived (RFC 4303, §3.4.3). Older packets count as replayed. So does a packet that a later one overtook more than
- * ten seconds ago, even if it arrives for the first time: somebody may have held it back. The table takes 148 bytes per
+ * ten seconds ago, even if it arrives for the first time: somebody may have held it back. The table takes 156 bytes per
  * place and grows with the number of senders.
  */
 public final class ReplayWindow {
@@ -20,6 +20,7 @@ public final class ReplayWindow {
     private long[] arrived = {}; // WORDS per place; bit b is counter b modulo WIDTH
     private int[] before = {}; // newest at the latest mark
     private int[] tooLate = {}; // newest at the mark before that; counters up to this one no longer count
+    private long[] freshNanos = {}; // when the sender last showed that it runs
     private long markedNanos;
     private int senders;
 
@@ -40,6 +41,7 @@ public final class ReplayWindow {
         int place = place(salt);
         if (newest[place] == 0) {
             senders++;
+            freshNanos[place] = nowNanos;
             salts[place] = salt;
             newest[place] = counter;
         } else if (Integer.compareUnsigned(counter, newest[place]) > 0) {
@@ -53,6 +55,16 @@ public final class ReplayWindow {
         if ((arrived[word] & bit) != 0) return false;
         arrived[word] |= bit;
         return true;
+    }
+
+    /** When a packet of this sender last counted as fresh. {@link #isNew} must have seen the sender. */
+    public long freshNanos(long salt) {
+        return freshNanos[place(salt)];
+    }
+
+    /** The latest packet of this sender counts as fresh. */
+    public void fresh(long salt, long nowNanos) {
+        freshNanos[place(salt)] = nowNanos;
     }
 
     private void advance(int place, int counter) {
@@ -75,6 +87,7 @@ public final class ReplayWindow {
         before = new int[0];
         tooLate = new int[0];
         arrived = new long[0];
+        freshNanos = new long[0];
         senders = 0;
     }
 
@@ -90,11 +103,13 @@ public final class ReplayWindow {
         int[] oldBefore = before;
         int[] oldTooLate = tooLate;
         long[] oldArrived = arrived;
+        long[] oldFresh = freshNanos;
         int size = Math.max(16, 2 * oldSalts.length);
         salts = new long[size];
         newest = new int[size];
         before = new int[size];
         tooLate = new int[size];
+        freshNanos = new long[size];
         arrived = new long[size * WORDS];
         for (int i = 0; i < oldSalts.length; i++) {
             if (oldNewest[i] == 0) continue;
@@ -103,6 +118,7 @@ public final class ReplayWindow {
             newest[place] = oldNewest[i];
             before[place] = oldBefore[i];
             tooLate[place] = oldTooLate[i];
+            freshNanos[place] = oldFresh[i];
             System.arraycopy(oldArrived, i * WORDS, arrived, place * WORDS, WORDS);
         }
     }

@@ -39,7 +39,7 @@ class NodeStreamsTest {
     private final List<String> reports = new ArrayList<>();
     private final Effects effects = new Effects();
     private final Envelope envelope = new Envelope("c", null, 1);
-    private final Contacts contacts = new Contacts(envelope, 1_400);
+    private final Contacts contacts = new Contacts(envelope, 1_400, Long.MAX_VALUE);
     private final PacketWriter writer = new PacketWriter(envelope, contacts, 1400, new UpdateQueue(), () -> 1);
     private final NodeStreams streams = new NodeStreams(
             new NodeStreams.Receiver() {

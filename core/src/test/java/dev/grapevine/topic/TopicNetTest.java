@@ -260,6 +260,29 @@ class TopicNetTest {
         for (int node = 0; node < 3; node++) assertThat(lost(node)).isEmpty();
     }
 
+    @Test
+    void aSleepAndAnIsolationThatFollowsItCountTogether() {
+        start(3);
+        net.sleep(2, 15 * HOUR);
+        net.run(15 * HOUR + SECOND);
+        net.give(2, new Input.Tick<>());
+        net.run(15 * HOUR);
+        assertThat(lost(2)).isEmpty();
+        net.give(2, new Input.Changed<>(new MembershipEvent.Rejoined(net.address(0), 15 * HOUR)));
+        assertThat(lost(2)).containsExactly("unknown");
+    }
+
+    @Test
+    void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
+        start(3);
+        Source source = new Source("t", "gone", 1, Guarantee.ORDERED, MINUTE_MILLIS);
+        var second = new TopicMessage.Payload(source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+        net.give(2, new Input.Received<>(net.address(0), second));
+        net.run(5 * SECOND);
+        assertThat(delivered(2)).hasSize(1);
+        assertThat(lost(2)).isEmpty();
+    }
+
     /** A clock that goes forward looks like a machine that slept, until it is set right. */
     @ParameterizedTest
     @ValueSource(ints = {48, -48})

@@ -120,6 +120,36 @@ class StrangerTest {
         }
     }
 
+    /** No later packet overtakes them, and the receiver has never seen them. */
+    @Test
+    void theLastPacketsOfAProcessCannotBeHeldBackForDays() {
+        cluster(KeyRing.of(key(1)));
+        Host sender = sim.hosts().get(2);
+        Wiretap tap = Wiretap.on(sim, 1_000_000);
+        sim.loseSent(sender, new Loss.Independent(1));
+        sim.command(sender, new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[3]));
+        sim.runFor(Duration.ofMillis(10));
+        sim.crash(sender);
+        sim.runFor(Duration.ofHours(13));
+        events.clear();
+        tap.sendAgain(null, null);
+        sim.runFor(Duration.ofSeconds(5));
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void aMemberThatWasSilentForLongProvesThatItStillRuns() {
+        cluster(KeyRing.of(key(1)));
+        Host away = sim.hosts().get(2);
+        sim.loseSent(away, new Loss.Independent(1));
+        sim.loseReceived(away, new Loss.Independent(1));
+        sim.runFor(Duration.ofHours(13));
+        sim.loseSent(away, Loss.NONE);
+        sim.loseReceived(away, Loss.NONE);
+        sim.runFor(Duration.ofMinutes(2));
+        assertThat(liveMembers()).containsOnly(NODES);
+    }
+
     /** Repeats on its own connection what another node sent on one. */
     private record Parrot(Address to, byte[] received) implements Machine {
         @Override

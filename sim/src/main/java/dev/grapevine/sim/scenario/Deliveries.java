@@ -1,6 +1,7 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Effect;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
@@ -32,6 +33,7 @@ final class Deliveries implements Observer {
         final Map<Source, BitSet> lost = new HashMap<>(); // looked up, never iterated
         final List<Calm> calm = new ArrayList<>(0);
         long missedNanos; // when it last learned that it may have missed older messages
+        long joinedNanos = Long.MAX_VALUE; // when it first met another member; earlier messages do not concern it
         long endNanos = Long.MAX_VALUE;
 
         Life(Host host, long beginNanos) {
@@ -107,6 +109,10 @@ final class Deliveries implements Observer {
             life.lost.computeIfAbsent(source, none -> new BitSet()).set((int) first, (int) Math.min(last, MOST) + 1);
         } else if (event instanceof TopicEvent.Missed) {
             life.missedNanos = atNanos;
+        } else if (event instanceof MemberChanged change
+                && change.member().isLive()
+                && !change.member().name().equals(Nodes.name(host.index()))) {
+            life.joinedNanos = Math.min(life.joinedNanos, atNanos);
         }
     }
 
@@ -135,7 +141,7 @@ final class Deliveries implements Observer {
     private boolean expects(Life life, Life publisher, long at) {
         return !nodes.isClone(life.host)
                 && life.calm.stream().anyMatch(one -> publisher.calm.stream().anyMatch(two -> one.overlaps(two, at)))
-                && life.beginNanos + PATIENCE_NANOS < at
+                && Math.max(life.beginNanos + PATIENCE_NANOS, life.joinedNanos) < at
                 && at + retentionNanos + PATIENCE_NANOS < Math.min(life.endNanos, sim.nowNanos());
     }
 

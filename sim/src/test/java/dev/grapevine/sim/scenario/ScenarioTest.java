@@ -47,6 +47,14 @@ class ScenarioTest {
         assertThat(scenario.nodes()).isPositive();
     }
 
+    /** Seeds that once broke a rule. */
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {284, 340, 549, 98413})
+    void theRulesForYearsHold(long seed) {
+        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().breaches())
+                .isEmpty();
+    }
+
     /** On a busy computer a packet takes long, and no node may depend on a list that is still on its way. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
