@@ -464,7 +464,7 @@ public final class Builder {
                         all -> listening.command(new MemberCommand.ListensOn(all)));
             }
             if (!seeds.isEmpty()) driver.command(new MemberCommand.Join(seeds));
-            if (store != null) node.withdrawEarlierServices();
+            if (store != null) Services.withdrawEarlierSoon(node, driver);
             if (named != null) named.follow(node::isClosed, node::setAdvertised);
             return node;
         } catch (RuntimeException | Error failed) {

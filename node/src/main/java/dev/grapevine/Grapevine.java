@@ -280,16 +280,9 @@ public final class Grapevine implements AutoCloseable {
     /** The services that members offer. */
     public Services services() {
         synchronized (listeners) {
-            if (services == null) services = new Services(this);
+            if (services == null) services = new Services(this, driver);
             return services;
         }
-    }
-
-    /** The services of an earlier process, which the disk has kept, end soon unless this process registers them too. */
-    void withdrawEarlierServices() {
-        driver.<Void>promise()
-                .completeOnTimeout(null, Services.EARLIER_SECONDS, TimeUnit.SECONDS)
-                .thenRunAsync(() -> services().withdrawEarlier(), driver.work());
     }
 
     /** The state of replication at this node. */

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
  * @param metadata further attributes, by name
  * @param weight how many clients it takes beside the others, {@code 1..65535}
  * @param checks its health checks; without any it counts as healthy
+ * @param expiry how long the others list it after its node has failed; zero for as long as they remember the node
  */
 public record Service(
         String id,
@@ -30,7 +32,8 @@ public record Service(
         List<String> tags,
         Map<String, String> metadata,
         int weight,
-        List<Check> checks) {
+        List<Check> checks,
+        Duration expiry) {
     /** The state of a check, or of all that belong together: the worst counts. */
     public enum Health {
         /** Clients may use the service. */
@@ -61,6 +64,7 @@ public record Service(
         if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("a service cannot have the port " + port);
         if (weight < 1 || weight > 0xFFFF)
             throw new IllegalArgumentException("the weight " + weight + " is not in 1..65535");
+        if (expiry.isNegative()) throw new IllegalArgumentException("the expiry " + expiry + " is negative");
         tags = List.copyOf(tags);
         metadata = Map.copyOf(metadata);
         checks = List.copyOf(checks);
@@ -68,37 +72,42 @@ public record Service(
 
     /** A service without a port, tags, metadata and checks. */
     public static Service named(String name) {
-        return new Service(name, name, "", 0, List.of(), Map.of(), 1, List.of());
+        return new Service(name, name, "", 0, List.of(), Map.of(), 1, List.of(), Duration.ZERO);
     }
 
     /** The same with another id, for several services of one name on one node. */
     public Service id(String id) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks);
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /** The same at another address than the node's. */
     public Service address(String address) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks);
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /** The same with a port. */
     public Service port(int port) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks);
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /** The same with these tags. */
     public Service tags(String... tags) {
-        return new Service(id, name, address, port, List.of(tags), metadata, weight, checks);
+        return new Service(id, name, address, port, List.of(tags), metadata, weight, checks, expiry);
     }
 
     /** The same with this metadata. */
     public Service metadata(Map<String, String> metadata) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks);
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /** The same with another weight. */
     public Service weight(int weight) {
-        return new Service(id, name, address, port, tags, metadata, weight, checks);
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
+    }
+
+    /** The same, but listed for only this time after its node has failed. It comes back if the node returns. */
+    public Service expiry(Duration expiry) {
+        return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /** The same with a check, which replaces one with the same id. */
@@ -107,7 +116,7 @@ public record Service(
         all.removeIf(each -> each.id().equals(check.id()));
         all.add(check);
         all.sort(Comparator.comparing(Check::id));
-        return new Service(id, name, address, port, tags, metadata, weight, all);
+        return new Service(id, name, address, port, tags, metadata, weight, all, expiry);
     }
 
     /** The worst result of all checks. */

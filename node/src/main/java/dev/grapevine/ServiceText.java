@@ -5,6 +5,8 @@ import dev.grapevine.Service.Health;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -24,6 +26,7 @@ final class ServiceText {
         if (!service.address().isEmpty()) add(text, "address", service.address());
         if (service.port() != 0) add(text, "port", String.valueOf(service.port()));
         if (service.weight() != 1) add(text, "weight", String.valueOf(service.weight()));
+        if (!service.expiry().isZero()) add(text, "expiry", service.expiry().toString());
         for (String tag : service.tags()) add(text, "tag", tag);
         service.sortedMetadata().forEach((name, value) -> add(text, "meta", name, value));
         for (Check check : service.checks())
@@ -69,6 +72,7 @@ final class ServiceText {
                     case "address" -> service = service.address(value);
                     case "port" -> service = service.port(Integer.parseInt(value));
                     case "weight" -> service = service.weight(Integer.parseInt(value));
+                    case "expiry" -> service = service.expiry(Duration.parse(value));
                     case "tag" -> tags.add(value);
                     case "meta" -> metadata.put(value, values.get(1));
                     case "check" ->
@@ -81,7 +85,7 @@ final class ServiceText {
                 }
             }
             return service.tags(tags.toArray(String[]::new)).metadata(metadata);
-        } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+        } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException malformed) {
             return null;
         }
     }

@@ -2,6 +2,8 @@ package dev.grapevine;
 
 import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,11 +51,15 @@ public final class Services {
     }
 
     /** How long the services of an earlier process stay if this one does not register them. */
-    static final long EARLIER_SECONDS = 60;
+    private static final long EARLIER_NANOS = 60_000_000_000L;
+
+    private static final long LOOK_NANOS = 60_000_000_000L; // longest time between two looks at a service that expires
 
     private static final String PREFIX = "service/";
 
     private final Grapevine node;
+    private final Driver driver;
+    private final Map<String, Long> failedNanos = new HashMap<>(); // since when a member has failed; guarded by this
     private final Set<String> registered = new HashSet<>(); // ids, by this process; guarded by itself
     private final CopyOnWriteArrayList<Consumer<? super String>> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
@@ -61,13 +68,26 @@ public final class Services {
     private Map<String, Member> members = Map.of(); // guarded by this
     private long version = -1; // of members
 
-    Services(Grapevine node) {
+    Services(Grapevine node, Driver driver) {
         this.node = node;
+        this.driver = driver;
         node.facts().listen(PREFIX, change -> refresh(change.owner(), change.key()));
-        node.onMember(change -> changed(new HashSet<>(namesOf(change.member().name()))));
-        for (Member member : node.members())
-            for (String key : node.facts().of(member.name()).keySet())
-                if (key.startsWith(PREFIX)) refresh(member.name(), key);
+        node.onMember(change -> memberChanged(change.member()));
+        for (Member member : node.members()) {
+            noteFailure(member);
+            refreshAll(member.name());
+        }
+    }
+
+    /** The services of an earlier process, which the disk has kept, end soon unless this process registers them too. */
+    static void withdrawEarlierSoon(Grapevine node, Driver driver) {
+        after(EARLIER_NANOS, driver, () -> node.services().withdrawEarlier());
+    }
+
+    private static void after(long nanos, Driver driver, Runnable task) {
+        driver.<Void>promise()
+                .completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS)
+                .thenRunAsync(task, driver.work());
     }
 
     /**
@@ -96,7 +116,7 @@ public final class Services {
     }
 
     /** Withdraws the services that an earlier process of this node registered and this one has not. */
-    void withdrawEarlier() {
+    private void withdrawEarlier() {
         synchronized (registered) {
             for (String key : node.facts().of(node.name()).keySet())
                 if (key.startsWith(PREFIX) && !registered.contains(key.substring(PREFIX.length())))
@@ -157,6 +177,36 @@ public final class Services {
                 .toList();
     }
 
+    private void memberChanged(Member member) {
+        if (noteFailure(member)) refreshAll(member.name());
+        changed(new HashSet<>(namesOf(member.name())));
+    }
+
+    /** Returns whether a failure has begun or ended. */
+    private synchronized boolean noteFailure(Member member) {
+        return member.status() == Status.FAILED
+                ? failedNanos.putIfAbsent(member.name(), driver.nowNanos()) == null
+                : failedNanos.remove(member.name()) != null;
+    }
+
+    /** Plans another look if the service may expire later. Nothing expires at a lone node, which may be cut off itself. */
+    private boolean hasExpired(String owner, Service service) {
+        Long since = failedNanos.get(owner);
+        if (since == null || service.expiry().isZero()) return false;
+        long left = TimeUnit.NANOSECONDS.convert(service.expiry()) - (driver.nowNanos() - since);
+        if (left <= 0 && node.liveMembers() > 1) return true;
+        if (!node.isClosed())
+            after(
+                    left > 0 ? Math.min(left, LOOK_NANOS) : LOOK_NANOS,
+                    driver,
+                    () -> refresh(owner, PREFIX + service.id()));
+        return false;
+    }
+
+    private void refreshAll(String owner) {
+        for (String key : node.facts().of(owner).keySet()) if (key.startsWith(PREFIX)) refresh(owner, key);
+    }
+
     /** Reads a fact again. This gives the right result in whatever order the changes are heard of. */
     private void refresh(String owner, String key) {
         String id = key.substring(PREFIX.length());
@@ -165,6 +215,7 @@ public final class Services {
             Service now = node.facts()
                     .get(owner, key)
                     .map(bytes -> ServiceText.parse(id, new String(bytes, StandardCharsets.UTF_8)))
+                    .filter(service -> !hasExpired(owner, service))
                     .orElse(null);
             SortedMap<String, Service> services = byOwner.computeIfAbsent(owner, none -> new TreeMap<>());
             Service before = now == null ? services.remove(id) : services.put(id, now);

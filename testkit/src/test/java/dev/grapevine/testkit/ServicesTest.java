@@ -23,6 +23,25 @@ class ServicesTest {
                 .toList();
     }
 
+    @GrapevineTest(nodes = 4, seeds = 3)
+    void aServiceExpiresAfterItsNodeFailedAndReturnsWithIt(SimulatedCluster cluster) {
+        for (int i : List.of(0, 3))
+            cluster.node(i).services().register(Service.named("brief-" + i).expiry(Duration.ofSeconds(90)));
+        cluster.node(3).services().register(Service.named("lasting"));
+        cluster.runFor(Duration.ofSeconds(1));
+        var cut = cluster.partition(3);
+        cluster.runFor(Duration.ofSeconds(80));
+        assertThat(cluster.node(0).services().names()).hasSize(3);
+        cluster.runFor(Duration.ofSeconds(40));
+        assertThat(cluster.node(0).services().names()).containsExactly("brief-0", "lasting");
+        assertThat(cluster.node(3).services().names())
+                .as("at the node that is cut off")
+                .hasSize(3);
+        cut.heal();
+        cluster.runFor(Duration.ofSeconds(60));
+        assertThat(healthy(cluster.node(0), "brief-3")).hasSize(1);
+    }
+
     /** Facts belong to the member and outlive its process. Services belong to the process. */
     @Test
     void aServiceOfAnEarlierProcessEndsUnlessThePresentOneOffersItToo(@TempDir Path directory) {

@@ -291,9 +291,7 @@ final class ConsulApi implements HttpApi.Part {
                         services -> services.stream().map(Catalog::service).toList());
             case "deregister" -> {
                 request.checkWrites();
-                String name = request.json(Gone.class).node();
-                if (name == null) throw new Refusal(400, "the field Node is missing");
-                yield forget(name);
+                yield deregister(request.json(Gone.class));
             }
             default -> null;
         };
@@ -321,7 +319,22 @@ final class ConsulApi implements HttpApi.Part {
                         .orElse(null));
     }
 
-    private record Gone(@Nullable String node) {}
+    private record Gone(
+            @Nullable String node,
+            @Nullable String serviceId,
+            @Nullable String checkId) {}
+
+    private Answer deregister(Gone gone) {
+        String name = gone.node();
+        if (name == null) throw new Refusal(400, "the field Node is missing");
+        if (!Objects.toString(gone.serviceId(), "").isEmpty()
+                || !Objects.toString(gone.checkId(), "").isEmpty())
+            throw new Refusal(
+                    400,
+                    "only the agent " + name
+                            + " removes one of its services or checks; name the Node alone to remove a failed host with all of them");
+        return forget(name);
+    }
 
     private @Nullable Answer health(Request request, String what, String rest) throws Exception {
         return switch (what) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Service;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -146,6 +147,15 @@ record Registration(
         return new Registration(id, name, tags, address, port, meta, weights, null, others);
     }
 
+    /** The shortest time after which a check wants the critical service removed; zero if none does. */
+    private Duration expiry() {
+        return allChecks().stream()
+                .map(each -> Durations.parse(each.deregisterCriticalServiceAfter(), Duration.ZERO))
+                .filter(Duration::isPositive)
+                .min(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
     /** The service without its checks. */
     Service service() {
         Map<String, String> metadata = new HashMap<>(meta == null ? Map.of() : meta);
@@ -157,6 +167,7 @@ record Registration(
                     .port(port == null ? 0 : port)
                     .tags(Json.orEmpty(tags).toArray(String[]::new))
                     .metadata(metadata)
+                    .expiry(expiry())
                     .weight(weights == null || weights.passing() == null ? 1 : weights.passing());
         } catch (IllegalArgumentException wrong) {
             throw new Refusal(400, String.valueOf(wrong.getMessage()));

@@ -85,7 +85,7 @@ function showSummary() {
   const count = {};
   for (const m of parts.members.now) count[m.status] = (count[m.status] || 0) + 1;
   find('summary').textContent = Object.entries(count).map(([status, n]) => n + ' ' + status).join(', ')
-    + ' · ' + parts.services.now.length + ' services';
+    + ' · ' + parts.services.now.length + (parts.services.now.length === 1 ? ' service' : ' services');
 }
 
 function showState() {
@@ -180,7 +180,7 @@ function showViews() {
   const shown = views.slice(0, COLUMNS);
   const head = shown.map(({ members }) => members.length > 2 ? members.length + ' agents' : members.join(', '));
   if (shown.length < views.length) head.push((views.length - shown.length) + ' more opinions');
-  find('views-head').replaceChildren(make('th', doubted.length ? 'member' : agents + ' agents agree that every member is alive'),
+  find('views-head').replaceChildren(make('th', doubted.length ? 'member' : agents + (agents === 1 ? ' agent finds' : ' agents agree') + ' that every member is alive'),
     ...(doubted.length ? head : []).map(text => make('th', text)));
   find('views-head').querySelectorAll('th + th').forEach((th, i) => { th.title = shown[i]?.members.slice(0, 50).join(', ') || ''; });
   show(find('views'), doubted.map(name => [name, ...shown.map(view => view.doubts[name] || 'alive')]),

@@ -763,6 +763,22 @@ class AgentTest {
     }
 
     @Test
+    void theServiceOfAFailedHostGoesAfterTheTimeInItsRegistration() throws Exception {
+        Agent a = start("a", Map.of());
+        Agent b = start("b", Map.of());
+        start("c", Map.of());
+        put(b, "/v1/agent/service/register", "{\"Name\": \"mail\"}");
+        put(
+                b,
+                "/v1/agent/service/register",
+                "{\"Name\": \"web\", \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\", \"DeregisterCriticalServiceAfter\": \"200ms\"}}");
+        await(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
+        await(a, "/v1/catalog/nodes", "\"c\"");
+        b.node().kill();
+        await(a, "/v1/catalog/services", "{\"mail\":[]}");
+    }
+
+    @Test
     void aFailedHostCanBeRemovedTwiceAndALiveOneNotAtAll() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
@@ -773,6 +789,10 @@ class AgentTest {
         assertThat(http.send(leave, BodyHandlers.ofString()).statusCode()).isEqualTo(409);
         b.node().kill();
         await(a, "/v1/members", "failed");
+        HttpRequest one = request(a, "/v1/catalog/deregister")
+                .PUT(BodyPublishers.ofString("{\"Node\": \"b\", \"ServiceID\": \"web\"}"))
+                .build();
+        assertThat(http.send(one, BodyHandlers.ofString()).body()).contains("name the Node alone");
         put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
         put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
     }
