@@ -65,7 +65,8 @@ public final class Answer<T> extends CompletableFuture<T> {
         if (result == null && nanos == FOREVER) help.run();
         long end = System.nanoTime() + nanos;
         for (long left = nanos; result == null && !isDone() && left > 0 && !self.isInterrupted(); ) {
-            LockSupport.parkNanos(this, left);
+            if (nanos == FOREVER) LockSupport.park(this); // saves the operating system a timer
+            else LockSupport.parkNanos(this, left);
             left = end - System.nanoTime();
         }
         waiting.set(null);

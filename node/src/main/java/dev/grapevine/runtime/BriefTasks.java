@@ -1,7 +1,7 @@
 package dev.grapevine.runtime;
 
-import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * after all, a guard continues the loop on its own thread.
  */
 final class BriefTasks {
-    private static final int MOST_WAITING = 4; // more of them run in parallel elsewhere
+    private static final int MOST_WAITING = 64; // more of them run in parallel elsewhere
     private static final long LONG_NANOS = 10_000_000;
 
     private final String name;
@@ -42,7 +42,7 @@ final class BriefTasks {
 
     /** Runs the waiting tasks. Returns false if the guard continues the loop. */
     boolean run() {
-        while (!waiting.isEmpty()) {
+        for (int left = waiting.size(); left > 0; left--) {
             long now = System.nanoTime() | 1;
             if (latest.getAndSet(now) == 0) wakeGuard();
             Runnable task = waiting.poll();
@@ -76,10 +76,14 @@ final class BriefTasks {
         }
     }
 
-    /** Ends the guard. Returns the tasks that have not begun. */
-    List<Runnable> close() {
+    /** Lets the tasks that have not begun run elsewhere. */
+    void handOver(Executor others) {
+        for (Runnable task; (task = waiting.poll()) != null; ) others.execute(task);
+    }
+
+    /** Ends the guard. */
+    void close() {
         closed = true;
         LockSupport.unpark(guard);
-        return List.copyOf(waiting);
     }
 }

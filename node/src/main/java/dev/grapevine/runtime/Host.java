@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -25,7 +26,7 @@ public final class Host implements Driver {
     private final Signal signal;
     private final AtomicInteger waitingCommands = new AtomicInteger();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private volatile boolean ownsLoop;
+    private final AtomicReference<@Nullable SharedLoops> lender = new AtomicReference<>();
 
     Host(Loop loop, Runner runner, HostSettings settings, Counters counters, Address address, Signal signal) {
         this.loop = loop;
@@ -190,12 +191,13 @@ public final class Host implements Driver {
     public void close() {
         loop.remove(this);
         if (!loop.isLoopThread()) closed.join();
-        if (ownsLoop) loop.close();
+        SharedLoops loops = lender.getAndSet(null);
+        if (loops != null) loops.release(loop);
     }
 
-    /** Closes the loop together with this host. */
-    void ownLoop() {
-        ownsLoop = true;
+    /** Gives the loop back when this host is closed. */
+    void releaseLoopTo(SharedLoops loops) {
+        lender.set(loops);
     }
 
     Runner runner() {

@@ -316,6 +316,7 @@ public final class Loop implements AutoCloseable {
     private void run() {
         turn.lock();
         thread = Thread.currentThread();
+        brief.handOver(virtual); // if a brief task has blocked the thread before, those behind it may well block too
         passStartNanos = nowNanos();
         try {
             while (open) {
@@ -425,7 +426,7 @@ public final class Loop implements AutoCloseable {
 
     /** Runs the tasks of other threads for a limited time. The others are next in the following pass. */
     private void runTasks(long untilNanos) {
-        for (Runnable task; nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
+        for (Runnable task; !inbox.isEmpty() && nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
     }
 
     /**
@@ -461,7 +462,8 @@ public final class Loop implements AutoCloseable {
         // Later tasks must still get an answer: each sees that its host is closed.
         for (Runnable task; (task = inbox.poll()) != null; ) task.run();
         for (Host host : closing) host.onClosed(); // here, so that hosts are closed when close() returns
-        brief.close().forEach(virtual::execute);
+        brief.close();
+        brief.handOver(virtual);
         names.close();
         virtual.shutdown();
     }

@@ -15,27 +15,25 @@ public final class SocketPlace implements Place, AutoCloseable {
     private final SocketWorld world;
     private final Sockets sockets;
     private final Loop loop;
-    private final boolean ownsLoop;
+
     private boolean taken;
 
-    private SocketPlace(SocketWorld world, Sockets sockets, Loop loop, boolean ownsLoop) {
+    private SocketPlace(SocketWorld world, Sockets sockets, Loop loop) {
         this.world = world;
         this.sockets = sockets;
         this.loop = loop;
-        this.ownsLoop = ownsLoop;
     }
 
     /**
      * Binds datagrams and streams to the same port.
      *
-     * @param name of the thread if one is started
      * @throws IOException if this computer does not have the address or the port is taken; the message names it
      */
-    static SocketPlace bind(SocketWorld world, String name, Address at) throws IOException {
+    static SocketPlace bind(SocketWorld world, Address at) throws IOException {
         Sockets sockets = Sockets.bind(at);
         try {
-            Loop shared = world.loop();
-            return new SocketPlace(world, sockets, shared == null ? Loop.start(name) : shared, shared == null);
+            Loop given = world.loop();
+            return new SocketPlace(world, sockets, given == null ? SharedLoops.OF_PROCESS.take() : given);
         } catch (IOException failed) {
             sockets.close();
             throw failed;
@@ -83,14 +81,15 @@ public final class SocketPlace implements Place, AutoCloseable {
         settings.held = true;
         Host host = loop.host(machine, sockets, settings.filter(world.filter()), listener, tap);
         taken = true;
-        if (ownsLoop) host.ownLoop();
+        if (world.loop() == null) host.releaseLoopTo(SharedLoops.OF_PROCESS);
         return host;
     }
 
     @Override
     public void close() throws IOException {
         if (taken) return;
-        if (ownsLoop) loop.close();
+        taken = true;
+        if (world.loop() == null) SharedLoops.OF_PROCESS.release(loop);
         sockets.close();
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The sockets of this computer, with settings for tests, demonstrations and benchmarks. Each {@code with} method
  * returns another world.
  *
- * @param loop runs the nodes and is closed by the caller; null for a separate loop per node
+ * @param loop runs the nodes and is closed by the caller; null for those of this process, one per processor
  * @param filter decides which datagrams pass
  * @param randomSeed for the nodes' random generators; null for one from the system
  * @param settings changes a node's settings before the node is created
@@ -45,6 +45,6 @@ public record SocketWorld(
 
     @Override
     public SocketPlace place(String name, Address bind) throws IOException {
-        return SocketPlace.bind(this, "grapevine-" + name, bind);
+        return SocketPlace.bind(this, bind);
     }
 }
