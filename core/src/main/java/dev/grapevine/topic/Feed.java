@@ -103,6 +103,7 @@ final class Feed {
     private long top; // {@link #topBefore}
     int dropped; // stored messages that were dropped before their turn
     long highest;
+    private long confirmed; // some peer has everything up to here
     private long arrived; // the highest that arrived
     long claimedNanos = Long.MAX_VALUE; // when peers claimed that there were more
     long settled; // if ordered: everything up to here was delivered or given up
@@ -117,6 +118,7 @@ final class Feed {
     Address parent;
 
     int hops; // of the newest pushed message
+    long pushedNanos; // when it arrived
     int misses; // consecutive messages requested from others than the parent
     long lagNanos; // how long pushed messages lately came after their announcements, at most
 
@@ -194,7 +196,12 @@ final class Feed {
     void gone(long bornNanos, long sleptNanos) {
         if (bornNanos < goneNanos) return;
         goneNanos = bornNanos;
-        goneSleptNanos = sleptNanos;
+        goneSleptNanos = isKnownOnlyHere() ? 0 : sleptNanos;
+    }
+
+    /** Whether this node has published messages that nobody has confirmed. Then only it can report their loss. */
+    boolean isKnownOnlyHere() {
+        return own && confirmed < highest;
     }
 
     /** The end of the messages from {@code first} on that are no longer stored; less than {@code first} if it is. */
@@ -267,6 +274,7 @@ final class Feed {
 
     /** That peer has everything up to {@code sequence}. */
     void confirmedBy(Address peer, long sequence) {
+        confirmed = Math.max(confirmed, sequence);
         Link link = linkOrNull(peer);
         if (link != null) link.low = Math.max(link.low, sequence);
     }

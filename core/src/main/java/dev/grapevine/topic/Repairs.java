@@ -40,6 +40,7 @@ final class Repairs {
     private static final class Missing {
         final List<Address> announcers = new ArrayList<>(2);
         final long sinceNanos;
+        long patientNanos; // no request before then, if the parent still pushes
         int tries;
         long requestedNanos = Long.MIN_VALUE;
 
@@ -160,6 +161,13 @@ final class Repairs {
             missing.remove(id); // later announcements and comparisons can find it again
             return;
         }
+        if (feed != null
+                && entry.tries == 0
+                && feed.pushedNanos > entry.sinceNanos
+                && turn.nowNanos < entry.patientNanos) {
+            turn.timers.set(new Timer.MissingDue(source, sequence), entry.patientNanos);
+            return;
+        }
         Address next = nearest(entry, feed == null ? null : feed.parent);
         entry.announcers.remove(next);
         entry.announcers.add(next); // to the end of the queue
@@ -186,6 +194,23 @@ final class Repairs {
     private long distance(Address peer) {
         PeerLink link = turn.peers.get(peer);
         return link == null ? Long.MAX_VALUE : link.distanceNanos;
+    }
+
+    /**
+     * A flow has broken off before these announced messages, so a member above this node has probably died. Unless the
+     * parent goes on, this node requests them early; the higher it is in the branch, the earlier.
+     */
+    void brokenOff(Feed feed, long first, long last) {
+        long waitNanos =
+                turn.settings.retryNanos() + Math.min(feed.hops, 32) * turn.settings.ackNanos() + 2 * feed.lagNanos;
+        long due = turn.nowNanos + turn.stretched(waitNanos);
+        for (long sequence = first; sequence <= last; sequence++) {
+            Missing entry = missing.get(new Id(feed.key, sequence));
+            if (entry == null || entry.tries > 0 || entry.patientNanos != 0) continue;
+            Timer timer = new Timer.MissingDue(feed.key, sequence);
+            entry.patientNanos = turn.timers.deadlineNanos(timer);
+            turn.setNoLater(timer, due);
+        }
     }
 
     /** A pushed message arrived without the ones before it. They are lost or a moment late. */

@@ -116,11 +116,14 @@ final class TopicTurn {
      */
     private void slept(long nanos) {
         for (Feed feed : feeds.values()) {
+            for (Feed.Kept kept : feed.kept.values()) kept.sleptNanos = Math.max(0, kept.sleptNanos + nanos);
+            if (nanos > 0 && feed.isKnownOnlyHere())
+                continue; // it stays in comparisons, so that the others learn of it
             feed.sleptNanos = Math.max(0, feed.sleptNanos + nanos);
             feed.goneSleptNanos = Math.max(0, feed.goneSleptNanos + nanos);
-            for (Feed.Kept kept : feed.kept.values()) kept.sleptNanos = Math.max(0, kept.sleptNanos + nanos);
         }
-        if (!feeds.isEmpty()) setNoLater(Every.SWEEP, nowNanos + SWEEP_NANOS);
+        if (!feeds.isEmpty())
+            setNoLater(Every.SWEEP, nowNanos); // a copy with that age would seem older than its receiver
     }
 
     /** This node did nothing for {@code nanos}. What is handled in the next second may have waited all that time. */

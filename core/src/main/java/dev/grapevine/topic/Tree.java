@@ -17,6 +17,7 @@ final class Tree {
     private static final long MAX_LAG_NANOS = 3_000_000_000L;
     private static final int MAX_PLANNED = 1_000; // members; the plan of a larger tree takes too long
     private static final int EARLIER = 16; // best-effort messages to request before one that was missing
+    private static final int BROKEN_OFF = 16; // missing messages at the end of a flow: more than a lost packet has
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops joins the tree
 
     private final TopicTurn turn;
@@ -91,6 +92,7 @@ final class Tree {
         Repairs.Found found = repairs.found(key, sequence);
         int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
         if (!requested) {
+            feed.pushedNanos = turn.nowNanos;
             // Small messages are late because of queues, and a longer wait for them would only cost time.
             boolean byStream = payload.bytes().length > turn.moment().datagramBytes();
             long waited = byStream ? Math.min(MAX_LAG_NANOS, found.waitedNanos()) : 0;
@@ -286,6 +288,8 @@ final class Tree {
         for (long sequence = first; sequence <= held.sequence(); sequence++)
             if (feed == null || !feed.hasSeen(sequence))
                 onMissing(feed, from, urgency, new Held(held.source(), sequence, held.hops()));
+        if (feed != null && feed.isReliable() && held.sequence() - feed.highest >= BROKEN_OFF)
+            repairs.brokenOff(feed, first, held.sequence());
     }
 
     private void onKnown(Feed feed, Address from, Urgency urgency, Held held) {

@@ -305,6 +305,19 @@ class TopicNetTest {
         }
     }
 
+    @Test
+    void aClockThatGoesForwardForGoodHidesNoLoss() {
+        start(3);
+        net.partition(0, 1, 1);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(2 * SECOND);
+        net.drift(0, 48 * HOUR / MS);
+        net.run(5 * SECOND);
+        net.heal();
+        net.run(180 * SECOND);
+        for (int node = 1; node < 3; node++) assertThat(lost(node)).containsExactly("1..1");
+    }
+
     /** Its own clock stands still, so that the second time seems to follow at once. */
     @Test
     void aMachineThatSleepsForDaysTwiceLearnsTwiceThatItMayHaveMissedMessages() {

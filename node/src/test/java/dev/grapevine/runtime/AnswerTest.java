@@ -29,7 +29,7 @@ class AnswerTest {
                 got.completeExceptionally(failed);
             }
         });
-        while (waiter.getState() != Thread.State.TIMED_WAITING) Thread.onSpinWait();
+        while (!waiter.getState().name().endsWith("WAITING")) Thread.onSpinWait();
         then.run();
         return got.thenApply(thread -> {
             assertThat(thread).isSameAs(waiter);
