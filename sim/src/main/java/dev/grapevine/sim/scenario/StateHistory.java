@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,12 @@ final class StateHistory {
     private final Map<Dot, Long> madeAt = new HashMap<>(); // looked up, never iterated
     private final Map<Dot, List<Dot>> replacedBy = new HashMap<>(); // likewise
     private final Set<Dot> removals = new HashSet<>(); // likewise
+    private final BooleanSupplier isForged;
+
+    /** @param isForged whether a stranger has sent packets in this run */
+    StateHistory(BooleanSupplier isForged) {
+        this.isForged = isForged;
+    }
 
     /** Adds an update that a node made, with the changes that it caused there. */
     void made(Update update, List<Changed> changes, long nowNanos) {
@@ -46,6 +53,11 @@ final class StateHistory {
                             .add(dot);
         }
         if (!shown) removals.add(dot);
+    }
+
+    /** Whether a forged packet has told the store that it has updates which were never made. */
+    private boolean isMisled(StateStore store, Origin origin) {
+        return isForged.getAsBoolean() && !madeAt.containsKey(new Dot(origin, store.seen(origin)));
     }
 
     /** When an update was made; 0 if unknown. */
@@ -69,7 +81,7 @@ final class StateHistory {
     String returned(StateStore store, StateKey key, Entry entry) {
         for (Sibling value : entry.siblings())
             for (Dot by : replacedBy.getOrDefault(Dot.of(value), List.of()))
-                if (store.seen(by.origin) >= by.version)
+                if (store.seen(by.origin) >= by.version && !isMisled(store, by.origin))
                     return key + " shows " + Dot.of(value) + " again, which " + by + " replaced";
         return null;
     }

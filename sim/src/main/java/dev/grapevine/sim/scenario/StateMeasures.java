@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,7 @@ final class StateMeasures implements Observer {
 
     private final Simulation sim;
     private final BiConsumer<String, String> breach;
-    private final StateHistory history = new StateHistory();
+    private final StateHistory history;
     private final Spread delays = new Spread();
     private final Spread staleness = new Spread();
     private final Spread bytesPerSecond = new Spread();
@@ -53,7 +54,8 @@ final class StateMeasures implements Observer {
     private boolean restoring; // restored values are not new
 
     /** @param breach receives a rule and how it was broken */
-    StateMeasures(Simulation sim, BiConsumer<String, String> breach) {
+    StateMeasures(Simulation sim, BiConsumer<String, String> breach, BooleanSupplier isForged) {
+        history = new StateHistory(isForged);
         this.sim = sim;
         this.breach = breach;
     }
