@@ -66,6 +66,7 @@ func (m *member) NotifyMsg(bytes []byte) {
 func main() {
 	members, _ := strconv.Atoi(os.Args[1])
 	log.SetOutput(io.Discard)
+	emptyKiB := residentKiB()
 	var all []*member
 	begin := time.Now()
 	for i := 0; i < members; i++ {
@@ -110,6 +111,13 @@ func main() {
 	}
 	say("joined one after another, s", time.Since(begin).Seconds())
 
+	time.Sleep(5 * time.Second)
+	bytes, cpu := sentBytes(), cpuMillis()
+	time.Sleep(10 * time.Second)
+	say("idle, bytes a second and member", (sentBytes()-bytes)/10/float64(members))
+	say("idle, processor ms a second and member", (cpuMillis()-cpu)/10/float64(members))
+	say("resident memory, growth, KiB a member", (residentKiB()-emptyKiB)/float64(members))
+
 	var millis []float64
 	for i := 0; i < single; i++ {
 		sent := time.Since(start)
@@ -131,7 +139,7 @@ func main() {
 		}
 		return float64(sum) / float64(burst*(members-1))
 	}
-	bytes, cpu := sentBytes(), cpuMillis()
+	bytes, cpu = sentBytes(), cpuMillis()
 	begin = time.Now()
 	for i := 0; i < burst; i++ {
 		publish(all[0], single+i)
@@ -146,12 +154,7 @@ func main() {
 	say("processor time for these 500, ms a member", (cpuMillis()-cpu)/float64(members))
 	say("bytes a message and member", (sentBytes()-bytes)/burst/float64(members))
 
-	time.Sleep(5 * time.Second)
-	bytes, cpu = sentBytes(), cpuMillis()
-	time.Sleep(10 * time.Second)
-	say("idle, bytes a second and member", (sentBytes()-bytes)/10/float64(members))
-	say("idle, processor ms a second and member", (cpuMillis()-cpu)/10/float64(members))
-	say("resident memory, KiB a member", residentKiB()/float64(members))
+	say("whole process after them, KiB a member", residentKiB()/float64(members))
 
 	begin = time.Now()
 	victim := members / 2

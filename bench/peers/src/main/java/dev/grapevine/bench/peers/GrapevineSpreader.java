@@ -1,13 +1,21 @@
 package dev.grapevine.bench.peers;
 
+import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** A topic with default settings. */
 final class GrapevineSpreader implements Spreader {
     private final List<Grapevine> nodes = new ArrayList<>();
     private final Arrivals arrivals;
+    private volatile double loss;
+    private final World world = ((SocketWorld) World.current())
+            .withFilter((peer, outgoing) ->
+                    outgoing || loss == 0 || ThreadLocalRandom.current().nextDouble() >= loss);
 
     GrapevineSpreader(Arrivals arrivals) {
         this.arrivals = arrivals;
@@ -16,10 +24,9 @@ final class GrapevineSpreader implements Spreader {
     @Override
     public void add() {
         int member = nodes.size();
-        Grapevine node = member == 0
-                ? Grapevine.start("member-0")
-                : Grapevine.start(
-                        "member-" + member, "127.0.0.1:" + nodes.getFirst().port());
+        Builder builder = Grapevine.named("member-" + member);
+        if (member > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
+        Grapevine node = world.start(builder::start);
         node.topic("bench").subscribe(message -> arrivals.arrived(member, message.bytes()));
         node.latest("bench").listen("", change -> arrivals.arrived(member, change.bytes()));
         nodes.add(node);
@@ -43,6 +50,12 @@ final class GrapevineSpreader implements Spreader {
     @Override
     public boolean write(int member, byte[] value) {
         nodes.get(member).latest("bench").put("key", value).join();
+        return true;
+    }
+
+    @Override
+    public boolean lose(double share) {
+        loss = share;
         return true;
     }
 

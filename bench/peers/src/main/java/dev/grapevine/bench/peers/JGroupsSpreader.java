@@ -6,6 +6,9 @@ import org.jgroups.BytesMessage;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
+import org.jgroups.protocols.DISCARD;
+import org.jgroups.protocols.TP;
+import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.Util;
 
 /** A channel with a stack that JGroups ships. */
@@ -43,6 +46,16 @@ final class JGroupsSpreader implements Spreader {
     @Override
     public void publish(int member, byte[] message) throws Exception {
         channels.get(member).send(new BytesMessage(null).setObject(message));
+    }
+
+    @Override
+    public boolean lose(double share) throws Exception {
+        if (!stack.equals("udp.xml")) return false;
+        for (JChannel channel : channels)
+            if (channel.isConnected())
+                channel.getProtocolStack()
+                        .insertProtocol(new DISCARD().setUpDiscardRate(share), ProtocolStack.Position.ABOVE, TP.class);
+        return true;
     }
 
     @Override

@@ -17,8 +17,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -35,7 +37,12 @@ public final class SpreadBench {
     private static final int FLOOD_MESSAGES = 5_000;
     private static final int WARM = FLOOD + FLOOD_MESSAGES;
     private static final int WARM_PUBLISHERS = 10;
-    private static final int ALL = WARM + 2 * WARM_PUBLISHERS;
+    private static final int CALM = WARM + 2 * WARM_PUBLISHERS;
+    private static final int TROUBLED = CALM + BURST_MESSAGES;
+    private static final int ALL = TROUBLED + BURST_MESSAGES;
+    private static final int KILLED = 3; // the last members, in a troubled burst
+    private static final int SLOW = 3; // the members before them
+    private static final double LOSS = 0.05;
     private static final List<String> LIBRARIES =
             List.of("Grapevine", "JGroups-UDP", "JGroups-TCP", "scalecube", "Pekko", "memberlist");
     private static final Path MEMBERLIST = Path.of("bench/peers/target/memberlist"); // a program in Go
@@ -43,6 +50,8 @@ public final class SpreadBench {
     private final int members;
     private final AtomicIntegerArray arrived = new AtomicIntegerArray(ALL);
     private final AtomicLongArray lastNanos = new AtomicLongArray(ALL);
+    private final AtomicInteger atHealthy = new AtomicInteger(); // deliveries of the troubled burst
+    private final AtomicInteger atSlow = new AtomicInteger();
     private final BitSet publishers = new BitSet(); // that have sent a message
 
     private SpreadBench(int members) {
@@ -128,12 +137,17 @@ public final class SpreadBench {
     }
 
     private void measure(String library) throws Exception {
+        cpuNanos(); // loads its classes
+        double emptyKiB = residentKiB();
         Spreader spreader = spreader(library, this::arrived);
-        long begin = System.nanoTime();
+        long begin = phase("joins");
         for (int i = 0; i < members; i++) spreader.add();
         if (!await(120, () -> all(spreader, members, -1))) return;
         say("joined one after another, s", seconds(begin));
+        phase("");
         spreader.settle();
+        idle();
+        say("resident memory, growth, KiB a member", (residentKiB() - emptyKiB) / members);
 
         if (!singles(0, "message", (member, bytes) -> {
             spreader.publish(member, bytes);
@@ -143,24 +157,18 @@ public final class SpreadBench {
 
         long bytes = bytes();
         long cpu = cpuNanos();
-        begin = System.nanoTime();
+        begin = phase("burst");
         for (int i = 0; i < BURST_MESSAGES; i++) spreader.publish(0, message(BURST + i, 0));
         boolean complete = await(60, () -> delivered(BURST, FLOOD) >= 0.99);
         double burst = seconds(begin);
+        phase("");
         say("share of the burst delivered", delivered(BURST, FLOOD));
         if (complete) say("500 messages of one sender, 99 % delivered, s", burst);
         Thread.sleep(500);
         say("processor time for these 500, ms a member", (cpuNanos() - cpu) / 1e6 / members);
         say("bytes a message and member", (bytes() - bytes) / (double) BURST_MESSAGES / members);
 
-        Thread.sleep(5_000);
-        bytes = bytes();
-        cpu = cpuNanos();
-        begin = System.nanoTime();
-        Thread.sleep(10_000);
-        say("idle, bytes a second and member", (bytes() - bytes) / seconds(begin) / members);
-        say("idle, processor ms a second and member", (cpuNanos() - cpu) / 1e6 / seconds(begin) / members);
-        say("resident memory, KiB a member", residentKiB() / members);
+        say("whole process after them, KiB a member", residentKiB() / members);
 
         begin = System.nanoTime();
         for (int i = 0; i < FLOOD_MESSAGES; i++) spreader.publishAtOnce(0, message(FLOOD + i, 0));
@@ -169,12 +177,47 @@ public final class SpreadBench {
         else say("5,000 messages at once, share delivered in 25 s", delivered(FLOOD, WARM));
 
         Thread.sleep(2_000);
+        phase("warm");
         warm(spreader);
+        begin = phase("warm burst");
+        for (int i = 0; i < BURST_MESSAGES; i++) spreader.publish(0, message(CALM + i, 0));
+        if (await(60, () -> delivered(CALM, TROUBLED) >= 0.99))
+            say("warm: 500 messages, 99 % delivered, s", seconds(begin));
+        phase("");
+        Thread.sleep(1_000);
 
         begin = System.nanoTime();
         int victim = members / 2;
-        if (spreader.kill(victim) && await(60, () -> all(spreader, members - 1, victim)))
-            say("killed member seen by all, s", seconds(begin));
+        if (!spreader.kill(victim) || !await(60, () -> all(spreader, members - 1, victim))) return;
+        say("killed member seen by all, s", seconds(begin));
+        if (victim < members - KILLED - SLOW) troubled(spreader);
+    }
+
+    private void idle() throws IOException, InterruptedException {
+        Thread.sleep(5_000);
+        long bytes = bytes();
+        long cpu = cpuNanos();
+        long begin = phase("idle");
+        Thread.sleep(10_000);
+        phase("");
+        say("idle, bytes a second and member", (bytes() - bytes) / seconds(begin) / members);
+        say("idle, processor ms a second and member", (cpuNanos() - cpu) / 1e6 / seconds(begin) / members);
+    }
+
+    /** A burst during which packets are lost, some members are killed, and some need a millisecond for each message. */
+    private void troubled(Spreader spreader) throws Exception {
+        if (!spreader.lose(LOSS)) return;
+        long begin = System.nanoTime();
+        for (int i = 0; i < BURST_MESSAGES; i++) {
+            if (i == BURST_MESSAGES / 2) for (int k = 1; k <= KILLED; k++) spreader.kill(members - k);
+            spreader.publish(0, message(TROUBLED + i, 0));
+        }
+        int healthy = (members - 2 - KILLED - SLOW) * BURST_MESSAGES; // without the sender and the first victim
+        if (await(60, () -> atHealthy.get() >= 0.99 * healthy))
+            say("500 with 5 % loss, 3 killed, 3 slow: 99 % delivered, s", seconds(begin));
+        int due = healthy + SLOW * BURST_MESSAGES;
+        await(60, () -> atHealthy.get() + atSlow.get() >= due);
+        say("of these, deliveries missing in the end", due - atHealthy.get() - atSlow.get());
     }
 
     private void arrived(int member, byte[] message) {
@@ -184,6 +227,10 @@ public final class SpreadBench {
         if (text.getInt() == member) return; // some libraries also deliver a message to its sender
         lastNanos.accumulateAndGet(number, now, Math::max);
         arrived.incrementAndGet(number);
+        if (number < TROUBLED || member >= members - KILLED) return;
+        boolean isSlow = member >= members - KILLED - SLOW;
+        if (isSlow) LockSupport.parkNanos(1_000_000);
+        (isSlow ? atSlow : atHealthy).incrementAndGet();
     }
 
     private interface Sending {
@@ -192,6 +239,7 @@ public final class SpreadBench {
 
     /** Sends some messages one after another. Returns false if one does not reach all others. */
     private boolean singles(int first, String what, Sending sending) throws Exception {
+        phase(what + "s");
         double[] millis = new double[SINGLE];
         for (int i = 0; i < SINGLE; i++) {
             int number = first + i;
@@ -252,6 +300,13 @@ public final class SpreadBench {
             Thread.sleep(1);
         }
         return true;
+    }
+
+    /** Tells a profiler what begins now, and returns the time. A phase without a name is left out. */
+    private static long phase(String name) {
+        long now = System.nanoTime();
+        System.out.println(String.join(":", "phase", Long.toString(now), name));
+        return now;
     }
 
     private static void say(String what, double value) {

@@ -29,6 +29,11 @@ interface Spreader extends AutoCloseable {
         return false;
     }
 
+    /** Loses this share of all datagrams from now on. Returns false if the benchmark cannot do so with this library. */
+    default boolean lose(double share) throws Exception {
+        return false;
+    }
+
     /** Ends a member without a good-bye. Returns false if the library cannot do so within a process. */
     boolean kill(int member) throws Exception;
 
