@@ -162,6 +162,8 @@
           <compilerArgs>
             <arg>-Xlint:all,-missing-explicit-ctor,-processing,-requires-automatic,-requires-transitive-automatic</arg>
             <arg>-Werror</arg>
+            <!-- Otherwise the JVM makes classes for each kind of "+" at its first use, which delays a start. -->
+            <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
       </plugin>
