@@ -174,18 +174,7 @@ public final class Wire {
         }
     }
 
-    /** Bytes that {@link #putBytes} writes for {@code length} bytes. */
-    public static int bytesSize(int length) {
-        return varintSize(length) + length;
-    }
-
-    /** Writes the length as a varint, then the bytes. */
-    public static void putBytes(ByteBuffer to, byte[] bytes) {
-        putVarint(to, bytes.length);
-        to.put(bytes);
-    }
-
-    /** Reads bytes that {@link #putBytes} wrote, at most {@code maxBytes}. */
+    /** Reads a length as a varint, then so many bytes, at most {@code maxBytes}. */
     public static byte[] bytes(ByteBuffer from, int maxBytes) {
         int length = (int) varint(from, maxBytes);
         need(from, length);

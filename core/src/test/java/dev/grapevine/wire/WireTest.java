@@ -138,8 +138,7 @@ class WireTest {
         isMalformed(Reason.TRUNCATED, 0, () -> Wire.u8(bytes()));
         isMalformed(Reason.TRUNCATED, 3, () -> Wire.i32(bytes(0, 0, 0)));
         isMalformed(Reason.TRUNCATED, 7, () -> Wire.i64(bytes(0, 0, 0, 0, 0, 0, 0)));
-        Wire.putBytes(buffer, new byte[200]);
-        assertThat(buffer.position()).isEqualTo(Wire.bytesSize(200));
+        Fields.to(buffer).bytes(new byte[200], 200);
         assertThat(Wire.bytes(buffer.flip(), 200)).hasSize(200);
     }
 }

@@ -102,11 +102,6 @@ public final class Host {
         return state == State.RUNNING || state == State.PAUSED;
     }
 
-    /** Whether the host's datagrams wait, in both directions ({@link Simulation#block}). */
-    public boolean isBlocked() {
-        return blocked;
-    }
-
     /** Whether the host's traffic waits, the host loses more than its links do, or its machine is slow. */
     public boolean isImpaired() {
         return blocked || costNanos > 0 || !lossOut.equals(Loss.NONE) || !lossIn.equals(Loss.NONE);

@@ -13,8 +13,6 @@ import java.util.TreeMap;
  * @param values by the number of their {@link ApplicationState}, also of unknown ones
  */
 public record EndpointState(int generation, int heartbeat, SortedMap<Integer, VersionedValue> values) {
-    /** The heartbeat of a node that was stopped in order. */
-    public static final int STOPPED = Integer.MAX_VALUE;
 
     public EndpointState {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));

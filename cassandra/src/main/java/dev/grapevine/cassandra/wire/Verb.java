@@ -12,7 +12,6 @@ public final class Verb {
     public static final int SCHEMA_VERSION_RSP = 80;
     public static final int ECHO_RSP = 91;
     public static final int PING_RSP = 97;
-    public static final int FAILURE_RSP = 99;
 
     private Verb() {}
 }
