@@ -90,6 +90,7 @@ final class Admission {
         int row = turn.table.row(claim.name());
         Member known = view.latest(claim);
         boolean above = known.generation() >= claim.generation() && !isSameLife(known, claim);
+        if (above && row >= 0 && isOvertaken(claim, row)) return; // a new process will ask again
         boolean again = !above && row >= 0 && known.generation() == claim.generation();
         if (above) letIn(claim.reborn(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
         else if (again || from.isStream()) {
@@ -107,6 +108,15 @@ final class Admission {
                 letIn(claim, from);
             }
         }
+    }
+
+    /** Whether the known process may have sent this join itself, just before it refuted something. */
+    private boolean isOvertaken(Member claim, int row) {
+        Member known = turn.table.member(row);
+        return known.isLive()
+                && known.generation() == claim.generation()
+                && known.address().equals(claim.address())
+                && turn.nowNanos - turn.table.learned(row).atNanos() < 2 * turn.settings.seedNanos();
     }
 
     /** Keeps a member for an announcement at {@code dueNanos}. */
