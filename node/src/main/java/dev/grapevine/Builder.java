@@ -271,8 +271,8 @@ public final class Builder {
     }
 
     /**
-     * Runs the listeners; by default a virtual thread that lives while there are events. An executor that runs tasks on
-     * the calling thread is ignored, since a listener that waits for the node would block it.
+     * Runs the listeners; by default a virtual thread that lives while there are events. The node never waits for it:
+     * the executor may block, or run tasks on the calling thread.
      */
     public Builder executor(Executor executor) {
         this.executor = executor;

@@ -47,6 +47,7 @@ final class BriefTasks {
             if (latest.getAndSet(now) == 0) wakeGuard();
             Runnable task = waiting.poll();
             if (task != null) task.run();
+            Thread.interrupted(); // the next task may belong to another node
             if (!latest.compareAndSet(now, now - 1)) return false;
         }
         return true;

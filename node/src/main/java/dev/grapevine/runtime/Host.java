@@ -180,7 +180,7 @@ public final class Host implements Driver {
 
     @Override
     public CompletableFuture<Void> closed() {
-        return closed.copy();
+        return closed; // a copy would stay attached to it until then
     }
 
     /**

@@ -315,8 +315,8 @@ public final class Loop implements AutoCloseable {
 
     private void run() {
         turn.lock();
+        if (isCaller()) brief.handOver(virtual); // a brief task has blocked the thread; those behind it may block too
         thread = Thread.currentThread();
-        brief.handOver(virtual); // if a brief task has blocked the thread before, those behind it may well block too
         passStartNanos = nowNanos();
         try {
             while (open) {

@@ -15,6 +15,7 @@ final class Mailbox {
     private final String name;
     private final Consumer<? super Event> listener;
     private final Executor executor;
+    private final boolean isForeign; // the executor belongs to the application
     private final int capacity;
     private final Counters counters;
     private final ArrayDeque<Event> waiting = new ArrayDeque<>(); // guarded by this
@@ -27,6 +28,7 @@ final class Mailbox {
         this.name = settings.name;
         this.listener = listener;
         this.executor = executor;
+        this.isForeign = settings.listeners != null;
         this.capacity = settings.maxWaitingEvents;
         this.draining = settings.held;
         this.counters = counters;
@@ -46,7 +48,8 @@ final class Mailbox {
             if (draining) return;
             draining = true;
         }
-        begin();
+        if (isForeign) loop.complete(this::begin); // it may block, or run the listener itself
+        else begin();
     }
 
     /** Starts to call a listener that was held back. */
@@ -78,10 +81,7 @@ final class Mailbox {
     }
 
     private void drain() {
-        if (loop.isLoopThread()) { // the executor does not switch threads
-            loop.complete(this::drain);
-            return;
-        }
+
         for (Event event; (event = next()) != null; ) {
             try {
                 listener.accept(event);
