@@ -62,7 +62,6 @@ import org.slf4j.LoggerFactory;
 public final class Grapevine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long GOODBYE_MILLIS = 2_000;
-    private static final int MOST_GOODBYES = 30; // while listeners for lost keys end their work
 
     private final String name;
     private final NodeMachine machine; // read only on its loop, or after it has stopped
@@ -103,13 +102,13 @@ public final class Grapevine implements AutoCloseable {
         this.listeners = listeners;
         this.replica = new Replica(name, driver, machine::state, listeners);
         Lanes lanes = new Lanes(driver.work());
-        this.rings = new Rings(this, driver, listeners, lanes);
+        this.rings = new Rings(this, driver, lanes);
         this.handlers = new Handlers(driver, rings);
-        listeners.always(rings::onEvent);
         Inspections inspections = new Inspections(this, driver, lanes, inspectable);
-        watch.onRequest(event -> {
+        watch.onOwnEvent(event -> {
             if (event instanceof Called called) handlers.called(called);
             else if (event instanceof Inspected question) inspections.asked(question);
+            else rings.happened(event);
         });
         driver.closed().thenRun(this::release); // for every way to stop, even if the caller closes a shared loop
     }
@@ -403,13 +402,14 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Leaves the cluster; completes once the news has spread. The node sends nothing afterwards; call {@link #close}. A
-     * second call waits for the same result.
+     * Hands the keys of rings over and leaves the cluster; completes once the news has spread. The node sends nothing
+     * afterwards; call {@link #close}. A second call waits for the same result.
      */
     public CompletableFuture<Void> leave() {
         synchronized (listeners) {
             CompletableFuture<Void> begun = leaving;
-            if (begun == null || begun.isCompletedExceptionally()) leaving = begun = done(new MemberCommand.Leave());
+            if (begun == null || begun.isCompletedExceptionally())
+                leaving = begun = rings.handOver().thenCompose(nothing -> done(new MemberCommand.Leave()));
             return begun.copy();
         }
     }
@@ -600,10 +600,7 @@ public final class Grapevine implements AutoCloseable {
     public void close() {
         if (!closing.compareAndSet(false, true)) return;
         try {
-            for (int i = 0; i < MOST_GOODBYES && (i == 0 || rings.isReleasing()); i++)
-                rings.leave()
-                        .completeOnTimeout(null, GOODBYE_MILLIS, TimeUnit.MILLISECONDS)
-                        .get();
+            rings.handOver().get();
             leave().get(GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException stop) {
             Thread.currentThread().interrupt();

@@ -87,7 +87,7 @@ final class Handlers {
     private void handle(Called called) {
         Call call = new Call(called, driver);
         Ring ring = called.key().isEmpty() ? null : rings.known(called.handler());
-        if (ring != null && !ring.owns(called.key())) {
+        if (ring != null && !ring.beginCall(called.key())) {
             call.notOwner();
             return;
         }
@@ -102,6 +102,8 @@ final class Handlers {
         } catch (Error fault) {
             call.failed(fault);
             throw fault;
+        } finally {
+            if (ring != null) ring.endCall(called.key());
         }
         long usual = usualNanos;
         usualNanos = usual + (driver.nowNanos() - begin - usual) / 16; // an update may get lost

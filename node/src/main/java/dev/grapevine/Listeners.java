@@ -13,14 +13,8 @@ final class Listeners {
         return () -> all.remove(listener);
     }
 
-    /** Sets the listener for events that a node needs even if the application has no listener. */
-    void always(Consumer<? super Event> listener) {
-        all.addFirst(listener);
-    }
-
-    /** Whether anybody wants this event. */
-    boolean want(Event event) {
-        return all.size() > 1 || Rings.concerns(event);
+    boolean isEmpty() {
+        return all.isEmpty();
     }
 
     /** Calls every listener, then throws the first exception for the driver to handle. */

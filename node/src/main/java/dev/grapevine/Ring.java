@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  * tag {@code zone} names the place where it runs, for {@link #owners}.
  *
  * <p>A key changes its owner in order. The old owner's {@link #onLoss} returns before the new owner {@link #owns} the
- * key, and all members must agree on who takes part.
+ * key, and so do its handlers for {@link Grapevine#askOwner}. All members must agree on who takes part.
  *
  * <p>A member needs some seconds to notice a partition, or that others wrongly declared it failed. During that time a
  * key can have two owners. If that must never happen, use a database lock with a fencing token.
@@ -39,6 +39,8 @@ public final class Ring {
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> gains = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> losses = new CopyOnWriteArrayList<>();
     private int releasing; // listeners for lost keys that have not returned; guarded by rings
+
+    private final List<String> called = new ArrayList<>(); // keys whose handlers run; guarded by rings
 
     Ring(Rings rings, String name, Participants participants) {
         this.rings = rings;
@@ -149,6 +151,20 @@ public final class Ring {
         return !tables.isEmpty();
     }
 
+    /** A call for a key begins, if this node owns it. The key then has no next owner until {@link #endCall}. */
+    boolean beginCall(String key) {
+        synchronized (rings) {
+            return owns(key) && called.add(key);
+        }
+    }
+
+    void endCall(String key) {
+        synchronized (rings) {
+            called.remove(key);
+            if (!owns(key)) rings.lookSoon();
+        }
+    }
+
     // ---- Called by Rings, which guards what follows.
 
     Participants participants() {
@@ -159,18 +175,18 @@ public final class Ring {
         return view.size() >= quorum;
     }
 
-    /** Whether this node owns nothing, and no listener for lost keys runs. */
+    /** Whether this node owns nothing, and no work on lost keys runs. */
     boolean isEmpty() {
-        return held.isEmpty() && releasing == 0;
+        return held.isEmpty() && !isReleasing();
     }
 
     boolean isReleasing() {
-        return releasing > 0;
+        return releasing > 0 || !called.stream().allMatch(this::owns);
     }
 
     /** Whether this node holds no key that another one owns in this table. */
     boolean hasReleased(OwnerTable next) {
-        return releasing == 0 && (held.isEmpty() || keepsAll(next));
+        return !isReleasing() && (held.isEmpty() || keepsAll(next));
     }
 
     // With fewer participants than before, each owns at least what it owned.

@@ -33,6 +33,8 @@ final class Rings {
     private static final String FACT = "ring/";
     private static final long LOOK_NANOS = 50_000_000; // at most one look in this time
     private static final long AGAIN_NANOS = 500_000_000;
+    private static final long AGREEMENT_NANOS = 2_000_000_000; // a node that leaves waits so long for the others
+    private static final int MOST_WAITS = 30; // of that length, while work on lost keys ends
     private static final long LONG_PAUSE_NANOS = 1_000_000_000; // others need longer to take over
 
     /** How long a node that has started, or was paused, may not know what the others know. */
@@ -40,7 +42,6 @@ final class Rings {
 
     private final Grapevine node;
     private final Driver driver;
-    private final Listeners listeners;
     private final Lanes lanes;
     private final Map<String, Ring> all = new LinkedHashMap<>(); // guarded by this, like everything below
     private final Map<String, Participants> byTag = new LinkedHashMap<>();
@@ -48,11 +49,12 @@ final class Rings {
     private long lookedNanos = Long.MIN_VALUE / 2;
     private long nextLookNanos = Long.MAX_VALUE;
     private @Nullable CompletableFuture<Void> leaving;
+    private @Nullable CompletableFuture<Void> handedOver;
+    private volatile boolean isUsed; // by this node or another one
 
-    Rings(Grapevine node, Driver driver, Listeners listeners, Lanes lanes) {
+    Rings(Grapevine node, Driver driver, Lanes lanes) {
         this.node = node;
         this.driver = driver;
-        this.listeners = listeners;
         this.lanes = lanes;
         this.unsureUntilNanos = driver.startNanos() + UNSURE_NANOS;
     }
@@ -65,9 +67,16 @@ final class Rings {
         return node.name();
     }
 
-    /** Whether a node needs this event even if it has no listener and no ring. */
+    /** Whether {@link #happened} needs this event. */
     static boolean concerns(Event event) {
-        return event instanceof StateEvent.Changed change && isStatement(change.key());
+        return event instanceof StateEvent.Changed change
+                ? isStatement(change.key())
+                : event instanceof MemberChanged || event instanceof Paused;
+    }
+
+    /** Called on the loop. Rings have a lane of their own, so that no listener of the application holds them up. */
+    void happened(Event event) {
+        if (isUsed || event instanceof StateEvent.Changed) lanes.execute("rings", () -> onEvent(event));
     }
 
     private static boolean isStatement(StateKey key) {
@@ -92,14 +101,14 @@ final class Rings {
     synchronized Participants participants(String tag) {
         Participants known = byTag.get(tag);
         if (known != null) return known;
-        if (byTag.isEmpty()) listeners.add(event -> {}); // from now on this node needs all events
+        isUsed = true;
         Participants made = new Participants(node, tag);
         byTag.put(tag, made);
         node.facts().texts(node.members(), FACT + tag).forEach((member, text) -> made.said(member, Statement.of(text)));
         return made;
     }
 
-    void onEvent(Event event) {
+    private void onEvent(Event event) {
         switch (event) {
             case StateEvent.Changed change
             when isStatement(change.key()) -> {
@@ -170,7 +179,7 @@ final class Rings {
         if (sure) state(participants, view, released, !rings.isEmpty());
         if (!seen || !released || !participants.othersAgree(view, true)) return false;
         participants.settled(view.hash());
-        for (Ring ring : rings) if (ring.isEnough(view)) ring.take(view.owners());
+        for (Ring ring : rings) if (ring.isEnough(view) && leaving == null) ring.take(view.owners());
         return true;
     }
 
@@ -188,28 +197,43 @@ final class Rings {
         }
     }
 
-    /** Whether a listener for lost keys runs. */
-    synchronized boolean isReleasing() {
-        return all.values().stream().anyMatch(Ring::isReleasing);
+    /**
+     * Gives this node's keys to the others, and takes none from now on.
+     *
+     * @return completes when the others know that they may take them, and at the latest after a minute
+     */
+    synchronized CompletableFuture<Void> handOver() {
+        if (handedOver != null) return handedOver;
+        CompletableFuture<Void> agreed = driver.promise();
+        leaving = agreed;
+        if (all.values().stream().allMatch(Ring::isEmpty)) agreed.complete(null);
+        else dropWeight(agreed);
+        handedOver = agreed.isDone() ? released(agreed, 0) : await(agreed, MOST_WAITS);
+        return handedOver;
     }
 
-    /**
-     * Gives this node's keys to the others.
-     *
-     * @return completes when the others know that they may take them
-     */
-    synchronized CompletableFuture<Void> leave() {
-        if (leaving != null) return leaving.copy();
-        if (all.values().stream().allMatch(Ring::isEmpty)) return CompletableFuture.completedFuture(null);
-        leaving = driver.promise();
+    private CompletableFuture<Void> await(CompletableFuture<Void> agreed, int waits) {
+        return agreed.copy()
+                .completeOnTimeout(null, AGREEMENT_NANOS, TimeUnit.NANOSECONDS)
+                .thenCompose(nothing -> released(agreed, waits - 1));
+    }
+
+    /** Gives up all keys, also if the others have not agreed, and waits while work on them ends. */
+    private synchronized CompletableFuture<Void> released(CompletableFuture<Void> agreed, int waits) {
+        for (Ring ring : all.values()) ring.release(OwnerTable.EMPTY);
+        if (waits > 0 && all.values().stream().anyMatch(Ring::isReleasing)) return await(agreed, waits);
+        agreed.complete(null);
+        return agreed;
+    }
+
+    private void dropWeight(CompletableFuture<Void> agreed) {
         Map<String, String> tags = new TreeMap<>();
         node.member(node.name()).ifPresent(self -> tags.putAll(self.tags().asMap()));
         tags.put(Participants.WEIGHT, "0");
         try {
             node.setTags(tags).thenRun(this::lookSoon);
         } catch (IllegalArgumentException tooLarge) {
-            leaving.complete(null); // without an orderly hand-over
+            agreed.complete(null); // without an orderly hand-over
         }
-        return leaving.copy();
     }
 }

@@ -4,6 +4,7 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.RuntimeEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,10 +74,24 @@ public final class Services {
         this.driver = driver;
         node.facts().listen(PREFIX, change -> refresh(change.owner(), change.key()));
         node.onMember(change -> memberChanged(change.member()));
-        for (Member member : node.members()) {
-            noteFailure(member);
-            refreshAll(member.name());
+        node.listen(event -> {
+            if (event instanceof RuntimeEvent.EventsLost) readAll();
+        });
+        readAll();
+    }
+
+    /** Reads everything anew: at first, and after a slow listener has made this node drop events. */
+    private void readAll() {
+        List<Member> all = node.members();
+        Set<String> owners = new TreeSet<>();
+        for (Member member : all) owners.add(member.name());
+        synchronized (this) {
+            failedNanos.keySet().retainAll(owners);
+            owners.addAll(byOwner.keySet());
         }
+        all.forEach(this::noteFailure);
+        owners.forEach(this::refreshAll);
+        changed(names());
     }
 
     /** The services of an earlier process, which the disk has kept, end soon unless this process registers them too. */
@@ -204,7 +219,9 @@ public final class Services {
     }
 
     private void refreshAll(String owner) {
-        for (String key : node.facts().of(owner).keySet()) if (key.startsWith(PREFIX)) refresh(owner, key);
+        Set<String> keys = new TreeSet<>(node.facts().of(owner).keySet());
+        for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
+        for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
     }
 
     /** Reads a fact again. This gives the right result in whatever order the changes are heard of. */

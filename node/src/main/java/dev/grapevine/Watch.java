@@ -5,6 +5,8 @@ import dev.grapevine.core.Event;
 import dev.grapevine.node.NodeEvent.Inspected;
 import dev.grapevine.node.NodeMachine;
 import dev.grapevine.runtime.Tap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +16,8 @@ final class Watch implements Tap {
     private final Listeners listeners;
     private final @Nullable Consumer<? super Event> keeper;
     private final @Nullable Journal journal;
-    private volatile @Nullable Consumer<? super Event> answering;
+    private final List<Event> early = new ArrayList<>(); // for the library, before it is ready; guarded by this
+    private @Nullable Consumer<? super Event> library; // guarded by this
     private volatile long version;
     private volatile int live;
 
@@ -32,19 +35,28 @@ final class Watch implements Tap {
         this.live = machine.membership().liveMembers();
     }
 
-    /** Sets the handler for calls of other members and questions of tools. It is called on the loop. */
-    void onRequest(Consumer<? super Event> handler) {
-        answering = handler;
+    /**
+     * Sets the handler for what must not wait behind the application's listeners: calls of other members, questions of
+     * tools, and what rings need. It is called on the loop and must not block.
+     */
+    synchronized void onOwnEvent(Consumer<? super Event> handler) {
+        library = handler;
+        early.forEach(handler);
+        early.clear();
+    }
+
+    private synchronized void toLibrary(Event event) {
+        if (library == null) early.add(event);
+        else library.accept(event);
     }
 
     @Override
     public boolean wants(Event event) {
         if (keeper != null) keeper.accept(event);
         if (journal != null) journal.happened(event);
-        Consumer<? super Event> handler = answering;
-        if (handler == null || !(event instanceof Called || event instanceof Inspected)) return listeners.want(event);
-        handler.accept(event); // directly, since somebody waits for the answer
-        return false;
+        boolean isRequest = event instanceof Called || event instanceof Inspected;
+        if (isRequest || Rings.concerns(event)) toLibrary(event);
+        return !isRequest && !listeners.isEmpty();
     }
 
     @Override

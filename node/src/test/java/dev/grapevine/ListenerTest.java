@@ -21,6 +21,20 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ListenerTest {
     @Test
+    void servicesAreReadAgainAfterASlowListenerHasCostEvents() throws Exception {
+        try (Grapevine a = local("a").start()) {
+            CompletableFuture<Void> slow = new CompletableFuture<>();
+            CompletableFuture<String> changed = new CompletableFuture<>();
+            a.services().listen(changed::complete);
+            a.topic("t").subscribe(message -> slow.join());
+            for (int i = 0; i < 17_000; i++) a.topic("t").publish("").join();
+            a.services().register(Service.named("web")).join();
+            slow.complete(null);
+            assertThat(changed.get(20, TimeUnit.SECONDS)).isEqualTo("web");
+        }
+    }
+
+    @Test
     void anErrorInOneListenerStopsNoOther() throws Exception {
         try (Grapevine a = local("a").start()) {
             AssertionError same = new AssertionError("a bug in two listeners");
