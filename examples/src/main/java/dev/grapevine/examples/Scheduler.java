@@ -23,6 +23,7 @@ import java.util.function.Consumer;
  *   <li>A member that crashes, is cut off or stands still is replaced after some seconds. Its next runs come late by
  *       that time. A run that it made shortly before, or while it was cut off, can happen a second time.
  *   <li>A run that no member could make before the next one was due is left out.
+ *   <li>An owner whose clock is ahead makes runs early. If the clock is set right, they happen again in time.
  *   <li>With more than half of the members gone, nothing runs.
  * </ul>
  *
