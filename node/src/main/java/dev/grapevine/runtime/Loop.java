@@ -39,7 +39,7 @@ import java.util.function.Supplier;
  *
  * <p>Changes of threads take longer than most commands and answers. So while the loop sleeps, a thread that commands or
  * reads a machine runs it itself ({@link #run}). And between two passes, the loop's thread runs brief tasks of the
- * application ({@link #brief}).
+ * application ({@link #brief}). While work follows work closely, the loop does not sleep ({@link Polling}).
  */
 public final class Loop implements AutoCloseable {
     /** The default length of a pause that machines are informed of. */
@@ -66,11 +66,14 @@ public final class Loop implements AutoCloseable {
     private final AtomicBoolean asleep = new AtomicBoolean();
     private final ReentrantLock turn = new ReentrantLock(); // held while machines run
     private final BriefTasks brief;
+    private final Polling polling = new Polling(nowNanos());
+    private final ArrayDeque<Runnable> answers = new ArrayDeque<>(); // used only on the loop
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final ExecutorService virtual = Executors.newVirtualThreadPerTaskExecutor();
     private final HostNames names;
     private volatile boolean open = true;
     private boolean more;
+    private boolean reading;
     private int passesWithoutTicks;
     private long wakeNanos;
     private long enteredNanos;
@@ -249,6 +252,15 @@ public final class Loop implements AutoCloseable {
         virtual.execute(completion);
     }
 
+    /**
+     * Gives an answer to the application. While the loop reads, answers wait for the end of that step, since each thread
+     * that wakes might take the loop's processor.
+     */
+    void answer(Runnable arrival) {
+        if (reading) answers.add(arrival);
+        else arrival.run();
+    }
+
     void resolve(Runner runner, String host, int port) {
         names.lookUp(
                 runner.settings().name,
@@ -347,7 +359,13 @@ public final class Loop implements AutoCloseable {
 
     private void pass() throws IOException {
         sleep();
-        read();
+        reading = true;
+        try {
+            read();
+        } finally {
+            reading = false;
+            for (Runnable arrival; (arrival = answers.poll()) != null; ) arrival.run();
+        }
         for (int i = later.size(); i > 0; i--) later.remove().run();
         runTasks(nowNanos() + READ_BUDGET_NANOS);
         // After a long pass the sockets hold new answers, which have to come before the timeouts that they prevent.
@@ -363,7 +381,10 @@ public final class Loop implements AutoCloseable {
         wakeNanos = deadlines.firstNanos();
         enteredNanos = nowNanos();
         long waitMillis = waitMillis();
-        if (waitMillis != 0) {
+        boolean polls = waitMillis != 0 && polling.staysAwake(enteredNanos);
+        if (polls) {
+            waitMillis = 0;
+        } else if (waitMillis != 0) {
             asleep.set(true);
             if (!inbox.isEmpty() || !brief.isEmpty()) waitMillis = 0;
         }
@@ -371,6 +392,10 @@ public final class Loop implements AutoCloseable {
         Thread.interrupted(); // the application may know this thread, and the selector would not sleep
         turn.unlock();
         try {
+            if (polls) {
+                Thread.yield();
+                polling.yielded(enteredNanos, nowNanos());
+            }
             if (waitMillis == 0) selector.selectNow(this::onReady);
             else if (waitMillis < 0) selector.select(this::onReady);
             else selector.select(this::onReady, waitMillis);
@@ -378,6 +403,7 @@ public final class Loop implements AutoCloseable {
         } finally {
             turn.lock();
         }
+        if (!ready.isEmpty() || !inbox.isEmpty()) polling.found();
         countLost();
         reportClosed();
     }

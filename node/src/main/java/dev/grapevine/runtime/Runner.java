@@ -172,7 +172,8 @@ final class Runner implements Ready {
     @SuppressWarnings("ReferenceEquality") // is it this very future?
     private void complete(@Nullable Answer<?> answer, Object result) {
         if (answer == null) return;
-        answer.arrived(result, answer == unshared ? Runnable::run : loop::complete);
+        if (answer == unshared) answer.arrived(result, Runnable::run);
+        else loop.answer(() -> answer.arrived(result, loop::complete));
     }
 
     private void handle(Input input, long now) {

@@ -1,0 +1,51 @@
+package dev.grapevine.runtime;
+
+/**
+ * Decides whether a loop without work sleeps, or yields its processor and looks again. To wake a thread costs more than
+ * to handle a packet. So the loop stays awake for a moment after its work, as long as that mostly finds more. Otherwise it
+ * tries less and less often, and a quiet node pays under 2 microseconds a wakeup. Used only on the loop's thread.
+ */
+final class Polling {
+    private static final long AWAKE_NANOS = 100_000;
+    private static final int MOST_SLEEPS = 63;
+    private static final long SLOW_YIELD_NANOS = 2_000_000; // about a time slice of the operating system
+    private static final long LONGEST_REST_NANOS = 1_000_000_000;
+
+    private int sleepsBetween = MOST_SLEEPS; // two tries
+    private int sleeps; // since the last try
+    private boolean isTrying;
+    private long tryUntilNanos;
+    private long restUntilNanos;
+
+    Polling(long nowNanos) {
+        restUntilNanos = nowNanos;
+    }
+
+    /** The loop has nothing to do. Returns whether it stays awake. */
+    boolean staysAwake(long nowNanos) {
+        if (isTrying && nowNanos - tryUntilNanos >= 0) {
+            isTrying = false;
+            sleepsBetween = Math.min(2 * sleepsBetween + 1, MOST_SLEEPS);
+        } else if (!isTrying && nowNanos - restUntilNanos >= 0 && sleeps++ >= sleepsBetween) {
+            isTrying = true;
+            sleeps = 0;
+            tryUntilNanos = nowNanos + AWAKE_NANOS;
+        }
+        return isTrying;
+    }
+
+    /** The loop has work again. */
+    void found() {
+        if (isTrying) sleepsBetween /= 2;
+        isTrying = false;
+    }
+
+    /**
+     * The loop has yielded. If that took long, a thread that computes has had a whole time slice. A loop that sleeps gets
+     * its processor back sooner, so it does not try again for fifty times as long.
+     */
+    void yielded(long fromNanos, long toNanos) {
+        long nanos = toNanos - fromNanos;
+        if (nanos > SLOW_YIELD_NANOS) restUntilNanos = toNanos + Math.min(50 * nanos, LONGEST_REST_NANOS);
+    }
+}
