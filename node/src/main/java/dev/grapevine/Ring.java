@@ -180,7 +180,7 @@ public final class Ring {
         return held.isEmpty() && !isReleasing();
     }
 
-    boolean isReleasing() {
+    private boolean isReleasing() {
         return releasing > 0 || !called.stream().allMatch(this::owns);
     }
 

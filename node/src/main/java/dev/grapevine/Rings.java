@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ final class Rings {
     private static final long LOOK_NANOS = 50_000_000; // at most one look in this time
     private static final long AGAIN_NANOS = 500_000_000;
     private static final long AGREEMENT_NANOS = 2_000_000_000; // a node that leaves waits so long for the others
-    private static final int MOST_WAITS = 30; // of that length, while work on lost keys ends
+    private static final long HAND_OVER_NANOS = 60_000_000_000L; // and so long until work on lost keys has ended
     private static final long LONG_PAUSE_NANOS = 1_000_000_000; // others need longer to take over
 
     /** How long a node that has started, or was paused, may not know what the others know. */
@@ -43,13 +44,12 @@ final class Rings {
     private final Grapevine node;
     private final Driver driver;
     private final Lanes lanes;
-    private final Map<String, Ring> all = new LinkedHashMap<>(); // guarded by this, like everything below
-    private final Map<String, Participants> byTag = new LinkedHashMap<>();
+    private final Map<String, Ring> all = new ConcurrentSkipListMap<>(); // calls look a ring up without the lock
+    private final Map<String, Participants> byTag = new LinkedHashMap<>(); // guarded by this, like all below
     private long unsureUntilNanos;
     private long lookedNanos = Long.MIN_VALUE / 2;
     private long nextLookNanos = Long.MAX_VALUE;
-    private @Nullable CompletableFuture<Void> leaving;
-    private @Nullable CompletableFuture<Void> handedOver;
+    private @Nullable CompletableFuture<Void> handedOver; // null until the node begins to leave
     private volatile boolean isUsed; // by this node or another one
 
     Rings(Grapevine node, Driver driver, Lanes lanes) {
@@ -83,7 +83,12 @@ final class Rings {
         return !key.isShared() && key.name().startsWith(FACT);
     }
 
-    synchronized Ring ring(String name) {
+    Ring ring(String name) {
+        Ring ring = all.get(name);
+        return ring != null ? ring : add(name);
+    }
+
+    private synchronized Ring add(String name) {
         Ring ring = all.get(name);
         if (ring == null) {
             ring = new Ring(this, name, participants(""));
@@ -94,7 +99,8 @@ final class Rings {
     }
 
     /** The ring if this node has one of that name. */
-    synchronized @Nullable Ring known(String name) {
+    @Nullable
+    Ring known(String name) {
         return all.get(name);
     }
 
@@ -130,8 +136,7 @@ final class Rings {
     /** Others may have taken over this node's keys while it did not run. */
     private synchronized void paused() {
         unsureUntilNanos = driver.nowNanos() + UNSURE_NANOS;
-        for (Ring ring : all.values()) ring.release(OwnerTable.EMPTY);
-        lookSoon();
+        releaseAll();
     }
 
     // ---- agreement
@@ -143,9 +148,11 @@ final class Rings {
     private void lookAt(long atNanos) {
         if (nextLookNanos <= atNanos) return;
         nextLookNanos = atNanos;
-        driver.<Void>promise()
-                .completeOnTimeout(null, Math.max(1, atNanos - driver.nowNanos()), TimeUnit.NANOSECONDS)
-                .thenRunAsync(() -> look(atNanos), driver.work());
+        after(Math.max(1, atNanos - driver.nowNanos())).thenRunAsync(() -> look(atNanos), driver.work());
+    }
+
+    private CompletableFuture<Void> after(long nanos) {
+        return driver.<Void>promise().completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS);
     }
 
     private synchronized void look(long atNanos) {
@@ -157,8 +164,7 @@ final class Rings {
         // An incarnation can grow without an event, if the suspicion never reached this node.
         if (!settled) lookAt(lookedNanos + AGAIN_NANOS);
         // A little later, since the others must receive this node's last statement before they take its keys.
-        if (leaving != null && all.values().stream().allMatch(Ring::isEmpty))
-            leaving.completeOnTimeout(null, 2 * LOOK_NANOS, TimeUnit.NANOSECONDS);
+        if (handedOver != null && isEmpty()) handedOver.completeOnTimeout(null, 2 * LOOK_NANOS, TimeUnit.NANOSECONDS);
     }
 
     /** Takes the steps that are possible now. Returns whether there is nothing left to do. */
@@ -179,7 +185,7 @@ final class Rings {
         if (sure) state(participants, view, released, !rings.isEmpty());
         if (!seen || !released || !participants.othersAgree(view, true)) return false;
         participants.settled(view.hash());
-        for (Ring ring : rings) if (ring.isEnough(view) && leaving == null) ring.take(view.owners());
+        for (Ring ring : rings) if (ring.isEnough(view) && handedOver == null) ring.take(view.owners());
         return true;
     }
 
@@ -204,36 +210,34 @@ final class Rings {
      */
     synchronized CompletableFuture<Void> handOver() {
         if (handedOver != null) return handedOver;
-        CompletableFuture<Void> agreed = driver.promise();
-        leaving = agreed;
-        if (all.values().stream().allMatch(Ring::isEmpty)) agreed.complete(null);
-        else dropWeight(agreed);
-        handedOver = agreed.isDone() ? released(agreed, 0) : await(agreed, MOST_WAITS);
-        return handedOver;
+        CompletableFuture<Void> done = driver.promise();
+        handedOver = done;
+        if (isEmpty()) done.complete(null);
+        // If the others do not agree in time, or cannot be told, the node gives up its keys by itself.
+        else after(dropWeight() ? AGREEMENT_NANOS : 1).thenRunAsync(this::releaseAll, driver.work());
+        driver.closed().thenRun(() -> done.complete(null));
+        return done.completeOnTimeout(null, HAND_OVER_NANOS, TimeUnit.NANOSECONDS);
     }
 
-    private CompletableFuture<Void> await(CompletableFuture<Void> agreed, int waits) {
-        return agreed.copy()
-                .completeOnTimeout(null, AGREEMENT_NANOS, TimeUnit.NANOSECONDS)
-                .thenCompose(nothing -> released(agreed, waits - 1));
+    private boolean isEmpty() {
+        return all.values().stream().allMatch(Ring::isEmpty);
     }
 
-    /** Gives up all keys, also if the others have not agreed, and waits while work on them ends. */
-    private synchronized CompletableFuture<Void> released(CompletableFuture<Void> agreed, int waits) {
+    private synchronized void releaseAll() {
         for (Ring ring : all.values()) ring.release(OwnerTable.EMPTY);
-        if (waits > 0 && all.values().stream().anyMatch(Ring::isReleasing)) return await(agreed, waits);
-        agreed.complete(null);
-        return agreed;
+        lookSoon();
     }
 
-    private void dropWeight(CompletableFuture<Void> agreed) {
+    /** Returns false if this node's tags have no room for the weight. */
+    private boolean dropWeight() {
         Map<String, String> tags = new TreeMap<>();
         node.member(node.name()).ifPresent(self -> tags.putAll(self.tags().asMap()));
         tags.put(Participants.WEIGHT, "0");
         try {
             node.setTags(tags).thenRun(this::lookSoon);
+            return true;
         } catch (IllegalArgumentException tooLarge) {
-            agreed.complete(null); // without an orderly hand-over
+            return false;
         }
     }
 }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.Tags;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +47,12 @@ class HandOverTest {
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(story).containsExactly("released", "gained");
         assertThat(cluster.node(0).ring("r").owns(key)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aNodeWhoseTagsHaveNoRoomForAWeightHandsOverToo(SimulatedCluster cluster) {
+        cluster.node(0).setTags(Map.of("long", "x".repeat(Tags.MAX_BYTES - 10))).join();
+        aNodeThatLeavesHandsOverFirst(cluster);
     }
 
     @GrapevineTest(nodes = 3, seeds = 3)
