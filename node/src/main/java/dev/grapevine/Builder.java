@@ -453,7 +453,8 @@ public final class Builder {
                         + (keys == null ? "in clear" : "sealed"));
             driver = place.run(hosted, limits(), listeners::publish, watch);
             if (store != null) store.onTrouble(driver::disk);
-            Grapevine node = new Grapevine(name, machine, driver, watch, store, recorder, listeners, inspectable);
+            Resources resources = new Resources(name, store, recorder);
+            Grapevine node = new Grapevine(name, machine, driver, watch, resources, listeners, inspectable);
             first.accept(node);
             driver.open();
             if (advertised == null && place.address().isWildcard()) {

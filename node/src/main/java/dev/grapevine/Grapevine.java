@@ -16,10 +16,8 @@ import dev.grapevine.node.NodeCommand;
 import dev.grapevine.node.NodeEvent.Inspected;
 import dev.grapevine.node.NodeMachine;
 import dev.grapevine.query.Questioned;
-import dev.grapevine.recorder.Recorder;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.swim.MemberCommand;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,8 +65,7 @@ public final class Grapevine implements AutoCloseable {
     private final NodeMachine machine; // read only on its loop, or after it has stopped
     private final Driver driver;
     private final Watch watch;
-    private final @Nullable NodeStore store;
-    private final @Nullable Recorder recorder;
+    private final Resources resources;
     private final Listeners listeners;
     private final Replica replica;
     private final Handlers handlers;
@@ -76,9 +73,6 @@ public final class Grapevine implements AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable CompletableFuture<Void> leaving; // guarded by listeners
     private @Nullable Services services; // guarded by listeners
-    private boolean released; // guarded by this
-    private @Nullable NodeBean bean; // guarded by this
-    private @Nullable RuntimeException unstored; // guarded by this
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
     /** All members, by name, and the version of that list. */
@@ -89,16 +83,14 @@ public final class Grapevine implements AutoCloseable {
             NodeMachine machine,
             Driver driver,
             Watch watch,
-            @Nullable NodeStore store,
-            @Nullable Recorder recorder,
+            Resources resources,
             Listeners listeners,
             boolean inspectable) {
         this.name = name;
         this.machine = machine;
         this.driver = driver;
         this.watch = watch;
-        this.store = store;
-        this.recorder = recorder;
+        this.resources = resources;
         this.listeners = listeners;
         this.replica = new Replica(name, driver, machine::state, listeners);
         Lanes lanes = new Lanes(driver.work());
@@ -110,7 +102,7 @@ public final class Grapevine implements AutoCloseable {
             else if (event instanceof Inspected question) inspections.asked(question);
             else rings.happened(event);
         });
-        driver.closed().thenRun(this::release); // for every way to stop, even if the caller closes a shared loop
+        driver.closed().thenRun(resources::release); // for every way to stop, also the end of a shared loop
     }
 
     /**
@@ -291,7 +283,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Completes once all earlier changes with a completed future are on disk. */
     private CompletableFuture<Void> stored() {
-        NodeStore kept = store;
+        NodeStore kept = resources.store();
         if (kept == null)
             return CompletableFuture.failedFuture(
                     new IllegalStateException(name + " has no directory, so nothing of it is stored"));
@@ -352,15 +344,7 @@ public final class Grapevine implements AutoCloseable {
      */
     public CompletableFuture<Void> join(String... seeds) {
         List<String> good = new ArrayList<>();
-        IllegalArgumentException malformed = null;
-        for (String seed : seeds) {
-            try {
-                good.addAll(Seeds.parse(seed));
-            } catch (IllegalArgumentException bad) {
-                if (malformed == null) malformed = bad;
-                else malformed.addSuppressed(bad);
-            }
-        }
+        IllegalArgumentException malformed = Seeds.parseAll(seeds, good);
         CompletableFuture<Void> joined = done(new MemberCommand.Join(good));
         return malformed == null ? joined : CompletableFuture.failedFuture(malformed);
     }
@@ -573,8 +557,8 @@ public final class Grapevine implements AutoCloseable {
      *
      * @throws IllegalStateException if it is shown already, or another node of this process has the same name
      */
-    public synchronized void publishMBean() {
-        if (!released) bean = new NodeBean(this);
+    public void publishMBean() {
+        resources.publishMBean(this);
     }
 
     /** The {@link System#nanoTime} at which the times in this node's events begin. */
@@ -608,9 +592,7 @@ public final class Grapevine implements AutoCloseable {
             LOG.info("{} is closed without its good-bye: {}", name, failed.toString());
         }
         stop();
-        synchronized (this) {
-            if (unstored != null) throw unstored;
-        }
+        resources.checkStored();
     }
 
     /** Stops at once without informing the other members, like a crash. For tests and demonstrations. */
@@ -620,21 +602,7 @@ public final class Grapevine implements AutoCloseable {
 
     private void stop() {
         driver.close();
-        release();
-    }
-
-    /** Closes the node's files once. A second caller waits until they are closed. */
-    private synchronized void release() {
-        if (released) return;
-        released = true;
-        if (bean != null) bean.close();
-        if (recorder != null) recorder.close();
-        try {
-            if (store != null) store.close();
-        } catch (UncheckedIOException refused) {
-            LOG.error("{} is closed, and its last changes are not stored", name, refused);
-            unstored = refused;
-        }
+        resources.release();
     }
 
     @Override

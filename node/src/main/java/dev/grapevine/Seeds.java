@@ -33,6 +33,20 @@ final class Seeds {
         return seeds;
     }
 
+    /** Adds the seeds of all valid texts to {@code good}. Returns what is wrong with the others; null if nothing is. */
+    static @Nullable IllegalArgumentException parseAll(String[] texts, List<String> good) {
+        IllegalArgumentException malformed = null;
+        for (String text : texts) {
+            try {
+                good.addAll(parse(text));
+            } catch (IllegalArgumentException bad) {
+                if (malformed == null) malformed = bad;
+                else malformed.addSuppressed(bad);
+            }
+        }
+        return malformed;
+    }
+
     /** Whether a valid seed contains a port. */
     static boolean hasPort(String seed) {
         return seed.indexOf(':', seed.indexOf(']') + 1) >= 0;
