@@ -5,7 +5,7 @@
   <artifactId>grapevine-agent</artifactId>
   <name>Grapevine agent</name>
   <description>The grapevine program.</description>
-  <properties><test.processes>2</test.processes></properties>
+  <properties><test.processes>4</test.processes></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

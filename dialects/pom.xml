@@ -5,6 +5,7 @@
   <artifactId>grapevine-dialects</artifactId>
   <name>Grapevine dialects on sockets</name>
   <description>Makes a Java program a member or an observer of clusters that speak another protocol.</description>
+  <properties><test.processes>2</test.processes></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
