@@ -428,7 +428,6 @@ public final class Builder {
                 place.entropy(),
                 times,
                 new RumorSettings(periodNanos, fanout, exchange, false),
-                1_400,
                 store == null ? List.of() : store.addresses(),
                 parts.withKeepsState(store != null)));
     }

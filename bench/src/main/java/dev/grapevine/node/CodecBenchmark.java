@@ -1,7 +1,9 @@
 package dev.grapevine.node;
 
+import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
+import dev.grapevine.core.Exchange;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
@@ -15,6 +17,7 @@ import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -64,7 +67,18 @@ public class CodecBenchmark {
         MembershipSettings times = MembershipSettings.of(Profile.LAN);
         Member self = member(0);
         return new NodeMachine(
-                new NodeSettings("bench", self.name(), self.generation(), self.address(), null, 1, times),
+                new NodeSettings(
+                        "bench",
+                        self.name(),
+                        self.generation(),
+                        self.address(),
+                        Tags.NONE,
+                        null,
+                        1,
+                        times,
+                        new RumorSettings(times.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                        List.of(),
+                        PartSettings.DEFAULT),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
     }

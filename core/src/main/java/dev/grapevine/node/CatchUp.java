@@ -58,16 +58,8 @@ public final class CatchUp implements Protocol<CatchUp.Message, CatchUp.Await> {
     private static final long CHECK_NANOS = 20_000_000;
     private static final long ASK_NANOS = 1_000_000_000;
 
-    private static final class Wait {
-        final long id;
-        final long untilNanos;
-        final Map<Address, List<Had>> lacking = new LinkedHashMap<>(); // by the member that has it
-
-        Wait(long id, long untilNanos) {
-            this.id = id;
-            this.untilNanos = untilNanos;
-        }
-    }
+    /** @param lacking by the member that has it */
+    private record Wait(long id, long untilNanos, Map<Address, List<Had>> lacking) {}
 
     private final Supplier<List<Had>> marks;
     private final Predicate<Had> has;
@@ -95,7 +87,8 @@ public final class CatchUp implements Protocol<CatchUp.Message, CatchUp.Await> {
         switch (input) {
             case Input.Commanded<Message, Await>(long id, Await(long timeoutNanos)) -> {
                 if (waits.size() >= MAX_WAITS) throw new IllegalArgumentException(MAX_WAITS + " callers wait already");
-                waits.add(new Wait(id, moment.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4)));
+                long untilNanos = moment.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
+                waits.add(new Wait(id, untilNanos, new LinkedHashMap<>()));
                 askedNanos = Long.MIN_VALUE / 2; // this caller needs new answers
             }
             case Input.Received<Message, Await>(Address from, Message message) -> {

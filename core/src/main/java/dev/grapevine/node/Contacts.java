@@ -10,9 +10,9 @@ import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Introduction;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.ProcessSecret;
+import dev.grapevine.wire.ProcessSecret.Use;
 import dev.grapevine.wire.ReplayWindow;
-import dev.grapevine.wire.Secret;
-import dev.grapevine.wire.Secret.Use;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,9 +61,8 @@ final class Contacts {
     }
 
     private final Envelope envelope;
-    private final int maxPacketBytes;
     private final long silenceNanos;
-    private final Secret secret;
+    private final ProcessSecret secret;
     private final long[] bad = new long[Reason.values().length];
     private final long[] reported = new long[bad.length]; // bad packets already reported in an event
     private final long[] reportedNanos = new long[bad.length];
@@ -90,10 +89,9 @@ final class Contacts {
     private int allowance; // bytes that may still go to an unproven sender
 
     /** @param silenceNanos after this time without a packet, a sender has to prove that it still runs */
-    Contacts(Envelope envelope, int maxPacketBytes, long silenceNanos) {
+    Contacts(Envelope envelope, long silenceNanos) {
         this.silenceNanos = silenceNanos;
         this.envelope = envelope;
-        this.maxPacketBytes = maxPacketBytes;
         secret = envelope.secret();
         addressSeed = secret.of(Use.COOKIE, 0, 0, 0);
     }
@@ -282,7 +280,7 @@ final class Contacts {
         int next = 0;
         if (introduction.cookie() != 0) {
             Introduction answer = introduction(introduction.cookie(), stranger ? cookie(from, nowNanos) : 0);
-            int space = maxPacketBytes - envelope.overheadBytes() - answer.sizeBytes();
+            int space = PacketWriter.MAX_BYTES - envelope.overheadBytes() - answer.sizeBytes();
             byte[] first = bodies.isEmpty() || bodies.getFirst().length > space ? null : bodies.get(next++);
             transmit(from, Purpose.ANSWER, answer, first, senderKeyId);
         }
@@ -329,7 +327,7 @@ final class Contacts {
         return proven[(int) hash & proven.length - 1] == mark(hash);
     }
 
-    // Secret, so that an attacker cannot find an address whose hash passes for another's.
+    // ProcessSecret, so that an attacker cannot find an address whose hash passes for another's.
     private long hash(Address address) {
         return Hash.join(Hash.join(addressSeed ^ address.port(), address.high()), address.low());
     }

@@ -6,19 +6,19 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Splits a stream into packets. Each has its length in four bytes before it. */
-final class Frames {
+public final class Frames {
     /** Bytes before each packet. */
     static final int HEADER_BYTES = 4;
 
-    private int maxBytes;
     private static final byte[] EMPTY = new byte[0];
 
+    private int maxBytes;
     private byte[] held = EMPTY;
     private int start;
     private int end;
 
     /** Larger packets are malformed. */
-    Frames(int maxBytes) {
+    public Frames(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
@@ -28,7 +28,7 @@ final class Frames {
     }
 
     /** Adds a piece of the stream. Memory grows with the received bytes, never with an announced length. */
-    void add(ByteBuffer piece) {
+    public void add(ByteBuffer piece) {
         int more = piece.remaining();
         if (held.length - end < more) {
             int size = end - start;
@@ -55,8 +55,7 @@ final class Frames {
      *
      * @throws MalformedPacketException if a length is out of range; the stream is then useless
      */
-    @Nullable
-    ByteBuffer next() {
+    public @Nullable ByteBuffer next() {
         int size = end - start;
         if (size == 0) {
             held = EMPTY; // an idle stream takes no memory
@@ -64,10 +63,7 @@ final class Frames {
             end = 0;
         }
         if (size < HEADER_BYTES) return null;
-        int length = held[start] << 24
-                | (held[start + 1] & 0xFF) << 16
-                | (held[start + 2] & 0xFF) << 8
-                | held[start + 3] & 0xFF;
+        int length = ByteBuffer.wrap(held).getInt(start);
         if (length <= 0 || length > maxBytes) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
         if (size < HEADER_BYTES + length) return null;
         ByteBuffer packet = ByteBuffer.wrap(held, start + HEADER_BYTES, length).slice();

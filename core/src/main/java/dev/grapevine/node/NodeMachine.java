@@ -27,13 +27,14 @@ import dev.grapevine.topic.Topics;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.Introduction;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGenerator.SplittableGenerator;
@@ -73,7 +74,6 @@ public final class NodeMachine implements Machine {
     private final List<Part> decoded = new ArrayList<>();
     private final Context context = new Context();
     private long received;
-    private long unknownMessages;
     private long rememberedVersion;
     private long rememberNanos = FIRST_REMEMBER_NANOS;
     private long rememberDueNanos; // when to check whether the addresses to remember have changed; 0 at the start
@@ -102,10 +102,8 @@ public final class NodeMachine implements Machine {
                 PROTOCOL);
         envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
-        contacts = new Contacts(
-                envelope, settings.maxPacketBytes(), settings.parts().dayNanos() / 2);
-        writer = new PacketWriter(
-                envelope, contacts, settings.maxPacketBytes(), membership.queue(), membership::transmissions);
+        contacts = new Contacts(envelope, settings.parts().dayNanos() / 2);
+        writer = new PacketWriter(envelope, contacts, membership.queue(), membership::transmissions);
         streams = new NodeStreams(new Arrivals(), writer, envelope);
         protocols = new Protocols(settings, random);
         samples = random.split();
@@ -134,7 +132,7 @@ public final class NodeMachine implements Machine {
             case Input.StreamConnected(long stream) -> streams.connected(stream);
             case Input.StreamBytes(long stream, ByteBuffer bytes) -> streams.bytes(stream, bytes);
             case Input.StreamDrained(long stream) -> streams.drained(stream);
-            case Input.StreamEnded(long stream) -> streams.ended(stream);
+            case Input.StreamEnded(long stream) -> streams.finish(stream);
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
             case Input.Commanded(long id, Command command) -> command(id, command);
             case Input.WallClock(long epochMillis) -> {
@@ -257,13 +255,13 @@ public final class NodeMachine implements Machine {
         switch (command) {
             case NodeCommand.AnswerInspection(long stream, byte[] report) ->
                 streams.write(stream, new Part(Inspection.TYPE, new Inspection.Answer(report)));
-            case NodeCommand.AddKey(byte[] key) -> envelope.keys(ring().plus(key));
+            case NodeCommand.AddKey(byte[] key) -> envelope.changeKeys(ring -> ring.plus(key));
             case NodeCommand.UseKey(byte[] key) -> {
-                envelope.keys(ring().use(key));
+                envelope.changeKeys(ring -> ring.use(key));
                 contacts.forgetKeys();
                 streams.renew();
             }
-            case NodeCommand.RemoveKey(byte[] key) -> envelope.keys(ring().minus(key));
+            case NodeCommand.RemoveKey(byte[] key) -> envelope.changeKeys(ring -> ring.minus(key));
         }
     }
 
@@ -284,12 +282,6 @@ public final class NodeMachine implements Machine {
 
     private String nameTaken(Member holder) {
         return new MembershipEvent.Duplicate(holder, membership.self(), true, holder.address()).sentence();
-    }
-
-    private KeyRing ring() {
-        KeyRing ring = envelope.keys();
-        if (ring == null) throw new IllegalStateException("this cluster speaks in clear: it has no keys");
-        return ring;
     }
 
     // ---- packets ----
@@ -329,15 +321,15 @@ public final class NodeMachine implements Machine {
     }
 
     private void decode(ByteBuffer fields, int type) {
-        Encodable read = type == Inspection.TYPE
-                ? new Inspection.Question("").pass(Fields.from(fields))
-                : protocols.hasProtocol(type)
-                        ? protocols.decode(type, fields)
-                        : Message.decode(type, fields, this::met);
-        if (read == null) unknownMessages++;
-        else if (decoded.size() >= MAX_MESSAGES)
-            throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
-        else decoded.add(new Part(type, read));
+        Encodable read = read(type, fields, this::met);
+        if (read == null) return; // a newer version sent it
+        if (decoded.size() >= MAX_MESSAGES) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
+        decoded.add(new Part(type, read));
+    }
+
+    private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> met) {
+        if (type == Inspection.TYPE) return new Inspection.Question("").pass(Fields.from(fields));
+        return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, met);
     }
 
     private Member met(Member member) {
@@ -352,13 +344,8 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public void probeAccepted(Address peer, int sequence) {
-            toMembership(new Membership.Input.StreamAccepted(peer, sequence));
-        }
-
-        @Override
-        public void probeFailed(Address peer, int sequence, CloseReason reason) {
-            toMembership(new Membership.Input.StreamFailed(peer, sequence, reason));
+        public void probed(Membership.Input outcome) {
+            toMembership(outcome);
         }
 
         @Override
@@ -563,13 +550,15 @@ public final class NodeMachine implements Machine {
         return received;
     }
 
-    /** Number of messages skipped because a newer version sent them. */
-    public long unknownMessages() {
-        return unknownMessages;
-    }
-
-    /** Names the messages in a packet of this node, for a transcript. */
-    public String describe(ByteBuffer packet) {
-        return PacketText.of(packet, envelope, protocols);
+    /**
+     * Passes the introduction and the messages of a datagram to {@code each}, null for an unknown one, and handles none
+     * of them. Returns false instead if packets are sealed.
+     */
+    public boolean peek(ByteBuffer packet, Consumer<@Nullable Encodable> each) {
+        if (envelope.sealed()) return false;
+        ByteBuffer body = envelope.body(packet);
+        if (envelope.isIntroduced(packet)) each.accept(Introduction.decode(body, false));
+        Part.forEach(body, (fields, type) -> each.accept(read(type, fields, UnaryOperator.identity())));
+        return true;
     }
 }

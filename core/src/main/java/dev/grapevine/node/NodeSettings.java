@@ -2,7 +2,6 @@ package dev.grapevine.node;
 
 import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Exchange;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.wire.KeyRing;
@@ -21,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * @param secret 64 random bits that nobody else learns, new for every start
  * @param membership times and limits
  * @param exchange how rumors spread
- * @param maxPacketBytes largest datagram this node sends, UDP payload, {@code 1200..65507}; 1400 fits all usual
- *     networks
  * @param remembered addresses from an earlier run, tried like seeds
  * @param parts settings of the other protocols
  */
@@ -36,53 +33,15 @@ public record NodeSettings(
         long secret,
         MembershipSettings membership,
         RumorSettings exchange,
-        int maxPacketBytes,
         List<Address> remembered,
         PartSettings parts) {
     public NodeSettings {
-        if (maxPacketBytes < 1200 || maxPacketBytes > 65_507)
-            throw new IllegalArgumentException("maxPacketBytes " + maxPacketBytes + " is not in 1200..65507");
         remembered = List.copyOf(remembered);
-    }
-
-    /** The settings of most nodes: no tags, and rumors go by push and pull to one member in each gossip period. */
-    public NodeSettings(
-            String cluster,
-            String name,
-            long generation,
-            Address address,
-            @Nullable KeyRing keys,
-            long secret,
-            MembershipSettings membership) {
-        this(
-                cluster,
-                name,
-                generation,
-                address,
-                Tags.NONE,
-                keys,
-                secret,
-                membership,
-                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
-                1_400,
-                List.of(),
-                PartSettings.DEFAULT);
     }
 
     /** The same settings with another way to exchange rumors. */
     public NodeSettings withExchange(RumorSettings exchange) {
         return new NodeSettings(
-                cluster,
-                name,
-                generation,
-                address,
-                tags,
-                keys,
-                secret,
-                membership,
-                exchange,
-                maxPacketBytes,
-                remembered,
-                parts);
+                cluster, name, generation, address, tags, keys, secret, membership, exchange, remembered, parts);
     }
 }

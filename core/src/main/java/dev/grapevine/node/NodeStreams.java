@@ -6,11 +6,12 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Member;
+import dev.grapevine.swim.Membership;
 import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
-import dev.grapevine.wire.Secret.Use;
+import dev.grapevine.wire.ProcessSecret.Use;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,11 +42,8 @@ final class NodeStreams {
         /** Handles the messages of a valid packet; returns false if they are bad. */
         boolean messages(ByteBuffer body, Stream from);
 
-        /** The host at the other end accepted the stream of this probe. */
-        void probeAccepted(Address peer, int sequence);
-
-        /** The probe on this stream has failed. */
-        void probeFailed(Address peer, int sequence, CloseReason reason);
+        /** The host at the other end accepted the stream of a probe, or that stream has failed. */
+        void probed(Membership.Input outcome);
 
         /** The protocol stream to this peer broke, and messages on their way are lost. */
         void broken(Address peer);
@@ -68,7 +66,7 @@ final class NodeStreams {
         final StreamSeal seal;
         private final List<Part> waiting = new ArrayList<>(); // until it is connected
         private final boolean ofParts;
-        private Frames frames;
+        private Frames frames = new Frames(MAX_STREAM_PACKET);
         private long waitingBytes;
         private boolean connected;
         private boolean answered;
@@ -76,20 +74,9 @@ final class NodeStreams {
         private boolean useless;
         private boolean refusedMore;
 
-        /** An accepted stream. */
-        Stream(long id, Address peer, StreamSeal seal) {
-            this(id, peer, seal, -1, false, new Frames(MAX_STRANGER_PACKET));
-        }
-
-        /** A stream that this node opens. */
         Stream(long id, Address peer, StreamSeal seal, int probe, boolean ofParts) {
-            this(id, peer, seal, probe, ofParts, new Frames(MAX_STREAM_PACKET));
-        }
-
-        private Stream(long id, Address peer, StreamSeal seal, int probe, boolean ofParts, Frames frames) {
             this.id = id;
             this.seal = seal;
-            this.frames = frames;
             this.peer = peer;
             this.probe = probe;
             this.ofParts = ofParts;
@@ -146,7 +133,7 @@ final class NodeStreams {
             open(stream, timeoutNanos);
         }
         Part part = new Part(type, message);
-        if (stream.connected) writer.stream(stream, part);
+        if (stream.connected) write(stream, part);
         else stream.waiting.add(part);
         used(stream);
         return true;
@@ -166,17 +153,17 @@ final class NodeStreams {
     void connected(long id) {
         Stream ours = streams.get(id);
         if (ours == null || ours.closed) return;
-        if (ours.probe >= 0) receiver.probeAccepted(ours.peer, ours.probe);
+        if (ours.probe >= 0) receiver.probed(new Membership.Input.StreamAccepted(ours.peer, ours.probe));
         if (ours.seal.isReady()) start(ours);
     }
 
     private void start(Stream ours) {
         ours.connected = true;
-        writer.begin(ours);
+        write(ours); // a first packet without messages proves the sender at little cost for the receiver
         Part sender = ours.ofParts && self != null ? Part.of(new Message.Known(self)) : null;
         for (Part part : ours.waiting) {
-            if (sender == null) writer.stream(ours, part);
-            else writer.stream(ours, sender, part);
+            if (sender == null) write(ours, part);
+            else write(ours, sender, part);
             sender = null;
         }
         ours.waiting.clear();
@@ -196,19 +183,20 @@ final class NodeStreams {
             effects.add(new Effect.CloseStream(id));
             return;
         }
-        Stream theirs =
-                new Stream(id, from, new StreamSeal(envelope, envelope.secret().of(Use.GREETING, id, nowNanos, 0)));
+        StreamSeal seal = new StreamSeal(envelope, envelope.secret().of(Use.GREETING, id, nowNanos, 0));
+        Stream theirs = new Stream(id, from, seal, -1, false);
+        theirs.frames.allow(MAX_STRANGER_PACKET);
         streams.put(id, theirs);
         strangers.add(id);
         idle.set(id, nowNanos + STRANGER_NANOS);
         if (strangers.size() > MAX_STRANGERS) finish(strangers.iterator().next());
-        writer.greet(theirs);
+        if (envelope.sealed()) effects.add(new Effect.WriteStream(id, seal.greeting()));
     }
 
     /** Answers on a stream if it is still open. */
     void write(long id, Part part) {
         Stream known = streams.get(id);
-        if (known != null && !known.closed) writer.stream(known, part);
+        if (known != null && !known.closed) write(known, part);
     }
 
     void bytes(long id, ByteBuffer bytes) {
@@ -255,16 +243,19 @@ final class NodeStreams {
         }
     }
 
-    void ended(long id) {
-        finish(id);
-    }
-
-    private void finish(long id) {
+    /** Closes a stream after this input. */
+    void finish(long id) {
         strangers.remove(id);
         finished.add(id);
     }
 
     // ---- both ----
+
+    /** Writes messages as one packet. */
+    private void write(Stream stream, Part... parts) {
+        for (Part part : parts) writer.count(part.type(), part.message().sizeBytes());
+        effects.add(new Effect.WriteStream(stream.id, stream.seal.frame(effects, parts)));
+    }
 
     private void used(Stream stream) {
         idle.set(stream.id, nowNanos + (stream.ofParts ? PEER_IDLE_NANOS : IDLE_NANOS));
@@ -276,14 +267,11 @@ final class NodeStreams {
         idle.cancel(id);
         strangers.remove(id);
         heldBytes -= gone.frames.heldBytes();
-        if (gone.probe >= 0 && !gone.answered) receiver.probeFailed(gone.peer, gone.probe, reason);
+        if (gone.probe >= 0 && !gone.answered)
+            receiver.probed(new Membership.Input.StreamFailed(gone.peer, gone.probe, reason));
         if (!gone.ofParts) return;
-        forgetPart(gone);
+        ofParts.remove(gone.peer, gone);
         if (gone.waitingBytes > 0 || gone.refusedMore) receiver.broken(gone.peer);
-    }
-
-    private void forgetPart(Stream gone) {
-        if (ofParts.get(gone.peer) == gone) ofParts.remove(gone.peer);
     }
 
     void tick() {
@@ -305,7 +293,7 @@ final class NodeStreams {
             Stream stream = streams.get(finished.get(i));
             if (stream == null || stream.closed) continue;
             stream.closed = true;
-            if (stream.ofParts) forgetPart(stream);
+            ofParts.remove(stream.peer, stream);
             effects.add(new Effect.CloseStream(finished.get(i)));
         }
         finished.clear();

@@ -10,7 +10,7 @@ import java.util.function.ObjIntConsumer;
  * A message with its type. The body of a packet is a sequence of these: the type, the length of the rest as a varint,
  * and the fields. The types of a protocol's messages are its number, those of membership lie below.
  */
-record Part(int type, Encodable message) {
+public record Part(int type, Encodable message) {
     static Part of(Message message) {
         return new Part(message.type(), message);
     }
@@ -33,7 +33,7 @@ record Part(int type, Encodable message) {
      * Passes the fields and the type of each message to {@code each}. Until that returns, the buffer ends with the
      * fields. Unknown fields of a newer version are skipped.
      */
-    static void forEach(ByteBuffer body, ObjIntConsumer<ByteBuffer> each) {
+    public static void forEach(ByteBuffer body, ObjIntConsumer<ByteBuffer> each) {
         int end = body.limit();
         while (body.hasRemaining()) {
             int type = Wire.u8(body);

@@ -40,11 +40,6 @@ public record PartSettings(
         return new PartSettings(maxKeptBytes, stateBytesPerSecond, dayNanos, aim, keepsState);
     }
 
-    /** The same settings with a shorter day. */
-    public PartSettings withDayNanos(long nanos) {
-        return new PartSettings(maxKeptBytes, stateBytesPerSecond, nanos, topics, keepsState);
-    }
-
     /** The same settings with or without {@link dev.grapevine.state.StateEvent.Keep} events. */
     public PartSettings withKeepsState(boolean keeps) {
         return new PartSettings(maxKeptBytes, stateBytesPerSecond, dayNanos, topics, keeps);

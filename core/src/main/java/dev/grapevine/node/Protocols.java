@@ -107,6 +107,8 @@ final class Protocols {
 
         void give(Input<M, C> input, Surroundings node) {
             hadInput = true;
+            stale = true;
+            nowNanos = node.nowNanos();
             List<Effect<M>> effects = new ArrayList<>(); // new each time: an effect may cause the next input
             protocol.handle(input, node, effects);
             for (int i = 0; i < effects.size(); i++) {
@@ -144,7 +146,7 @@ final class Protocols {
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
     private final Runner<Relays.Message, Relays.SendToAll> relays;
     private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[MOST - FIRST_NUMBER];
-    private long nowNanos;
+    private long nowNanos; // of the latest input
     private boolean stale = true; // whether digest and deadline may have changed
     private long nextDeadlineNanos;
     private int digest;
@@ -246,7 +248,6 @@ final class Protocols {
     }
 
     void received(int number, Address from, Encodable message, Surroundings node) {
-        touch(node);
         Runner<?, ?> runner = find(number);
         if (runner == null) throw new IllegalArgumentException("no protocol " + number);
         runner.received(from, message, node);
@@ -256,14 +257,12 @@ final class Protocols {
 
     /** Passes a command to its protocol. Returns false if there is none. */
     boolean commanded(long id, Command command, Surroundings node) {
-        touch(node);
         for (Runner<?, ?> each : all) if (each.commanded(id, command, node)) return true;
         return false;
     }
 
     void tick(Surroundings node) {
         if (nextDeadlineNanos() > node.nowNanos()) return;
-        touch(node);
         for (Runner<?, ?> each : all)
             if (each.nextDeadlineNanos <= node.nowNanos()) each.give(new Input.Tick<>(), node);
     }
@@ -280,12 +279,10 @@ final class Protocols {
     }
 
     private void tick(Runner<?, ?> runner, Surroundings node) {
-        touch(node);
         runner.give(new Input.Tick<>(), node);
     }
 
     void memberChanged(MembershipEvent event, Surroundings node) {
-        touch(node);
         // A storm of joins is the most frequent kind of change. Only these two protocols follow it at once.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
         for (Runner<?, ?> each : all)
@@ -293,29 +290,20 @@ final class Protocols {
     }
 
     void differs(Address peer, Surroundings node) {
-        touch(node);
         for (Runner<?, ?> each : all) each.give(new Input.Differs<>(peer), node);
     }
 
     void broken(Address peer, Surroundings node) {
-        touch(node);
         for (Runner<?, ?> each : all) each.give(new Input.Broken<>(peer), node);
     }
 
     void probing(Address peer, Surroundings node) {
-        touch(node);
         coordinates.give(new Input.Probing<>(peer), node);
     }
 
     void measured(Member member, long roundTripNanos, Surroundings node) {
-        touch(node);
         coordinates.give(new Input.Measured<>(member, roundTripNanos), node);
         topics.give(new Input.Measured<>(member, roundTripNanos), node);
-    }
-
-    private void touch(Surroundings node) {
-        nowNanos = node.nowNanos();
-        stale = true;
     }
 
     long nextDeadlineNanos() {

@@ -34,7 +34,7 @@ public record Report(
     }
 
     /** @throws dev.grapevine.recording.RecordingException if another version of the program made the report */
-    static Report decode(byte[] bytes) {
+    public static Report decode(byte[] bytes) {
         return EntryDecoder.settings(bytes, Report.class);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.node;
 
+import dev.grapevine.core.Effects;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Purpose;
 import dev.grapevine.wire.Hash;
@@ -13,7 +14,7 @@ import java.util.List;
  * first sends a greeting with a new number and the ids of its keys. The other side's first packet adds a new number
  * too. In clear there is no greeting.
  */
-final class StreamSeal {
+public final class StreamSeal {
     private final Envelope envelope;
     private final boolean ours;
     private boolean ready;
@@ -23,7 +24,7 @@ final class StreamSeal {
     private int received;
 
     /** For the side that opened the connection. */
-    StreamSeal(Envelope envelope) {
+    public StreamSeal(Envelope envelope) {
         this.envelope = envelope;
         this.ours = true;
         this.ready = !envelope.sealed();
@@ -38,17 +39,19 @@ final class StreamSeal {
     }
 
     /** Whether packets may be sent, since the greeting has arrived. */
-    boolean isReady() {
+    public boolean isReady() {
         return ready;
     }
 
-    /** The greeting, to send at once; empty in clear. */
-    byte[] greeting() {
-        return envelope.sealed() ? envelope.greeting(bond) : new byte[0];
+    /** The greeting as a frame, to send at once. There is none in clear. */
+    ByteBuffer greeting() {
+        byte[] greeting = envelope.greeting(bond);
+        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER_BYTES + greeting.length);
+        return frame.putInt(greeting.length).put(greeting).flip();
     }
 
     /** Reads the peer's greeting. */
-    void greeted(ByteBuffer greeting) {
+    public void greeted(ByteBuffer greeting) {
         bond = envelope.greeted(greeting);
         List<Integer> ids = new ArrayList<>();
         while (greeting.hasRemaining()) ids.add(Wire.u8(greeting));
@@ -56,14 +59,20 @@ final class StreamSeal {
         ready = true;
     }
 
-    /** Completes the packet that starts at {@code start} and whose body ends at the position. */
-    void close(ByteBuffer packet, int start) {
-        envelope.close(packet, start, Purpose.STREAM, false, place(sent++, ours), keyId);
-        if (ours && sent == 1) join(packet, start);
+    /** The next packet as a frame, in a buffer of {@code effects}. The opener's first one has no messages. */
+    public ByteBuffer frame(Effects effects, Part... parts) {
+        int length = envelope.overheadBytes();
+        for (Part part : parts) length += part.sizeBytes();
+        ByteBuffer frame = effects.buffer(Frames.HEADER_BYTES + length);
+        envelope.open(frame.position(Frames.HEADER_BYTES));
+        for (Part part : parts) part.put(frame);
+        envelope.close(frame, Frames.HEADER_BYTES, Purpose.STREAM, false, place(sent++, ours), keyId);
+        if (ours && sent == 1) join(frame, Frames.HEADER_BYTES);
+        return frame.putInt(0, frame.position() - Frames.HEADER_BYTES).flip();
     }
 
     /** Opens the peer's next packet; see {@link Envelope#body(ByteBuffer, long)}. */
-    ByteBuffer open(ByteBuffer packet) {
+    public ByteBuffer open(ByteBuffer packet) {
         ByteBuffer body = envelope.body(packet, place(received, !ours));
         if (!ours && received == 0) {
             join(packet, packet.position());

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Updates that still have to spread, at most one per member. The least-sent ones go first, and among equals the one
@@ -17,13 +18,6 @@ import java.util.Map;
  * before they had reached everybody, and the repair cost twice the bytes and three times the time.
  */
 public final class UpdateQueue {
-    /** Writes updates into a packet. */
-    @FunctionalInterface
-    public interface Packer {
-        /** Writes {@code update} and returns true, or returns false and writes nothing if there is no room. */
-        boolean pack(Update update);
-    }
-
     private static final int MISSES = 8; // smaller updates behind a large one get this many tries to fit
 
     private final Map<String, Integer> sends = new HashMap<>(); // by member; only looked up, never iterated
@@ -66,8 +60,10 @@ public final class UpdateQueue {
     /**
      * Passes updates to {@code packer} until nothing fits. Counts each transmission and drops updates that were sent
      * often enough.
+     *
+     * @param packer writes an update and returns true, or returns false and writes nothing if there is no room
      */
-    public int drain(Packer packer, int transmissions) {
+    public int drain(Predicate<Update> packer, int transmissions) {
         if (sends.isEmpty()) return 0;
         List<Update> packed = new ArrayList<>();
         int misses = 0;
@@ -75,7 +71,7 @@ public final class UpdateQueue {
             Iterator<Update> level = levels.get(i).values().iterator();
             while (level.hasNext() && misses < MISSES) {
                 Update update = level.next();
-                if (packer.pack(update)) {
+                if (packer.test(update)) {
                     level.remove();
                     packed.add(update);
                 } else misses++;

@@ -1,13 +1,12 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.wire.MalformedPacketException.Reason;
-import dev.grapevine.wire.Secret.Use;
+import dev.grapevine.wire.ProcessSecret.Use;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -72,7 +71,7 @@ public final class Envelope {
 
     private final byte[] clusterHash;
     private final short clusterTag;
-    private final Secret secret;
+    private final ProcessSecret secret;
     private final long contentSeed;
     private final CRC32C crc = new CRC32C();
     private final byte[] nonce = new byte[NONCE_BYTES];
@@ -93,10 +92,10 @@ public final class Envelope {
      * @param secret 64 random bits, new for every process
      */
     public Envelope(String cluster, @Nullable KeyRing keys, long secret) {
-        this.clusterHash = sha256(cluster);
+        this.clusterHash = Hash.sha256().digest(cluster.getBytes(StandardCharsets.UTF_8));
         this.clusterTag = ByteBuffer.wrap(clusterHash).getShort();
         this.keys = keys;
-        this.secret = new Secret(secret);
+        this.secret = new ProcessSecret(secret);
         this.contentSeed = this.secret.of(Use.NONCE, -1, 0, 0);
         this.saltKeys = new SaltKey[keys == null ? 0 : KEYS_KEPT];
         renewSalt(0);
@@ -108,19 +107,14 @@ public final class Envelope {
     }
 
     /** The secret of this process. */
-    public Secret secret() {
+    public ProcessSecret secret() {
         return secret;
     }
 
-    /** The keys in use; null in clear. */
-    public @Nullable KeyRing keys() {
-        return keys;
-    }
-
     /** Uses other keys from the next packet on. This cannot turn sealing on or off. */
-    public void keys(KeyRing ring) {
-        if (keys == null) throw new IllegalStateException("this cluster speaks in clear: it has no keys to rotate");
-        keys = ring;
+    public void changeKeys(UnaryOperator<KeyRing> change) {
+        if (keys == null) throw new IllegalStateException("this cluster speaks in clear: it has no keys");
+        keys = change.apply(keys);
     }
 
     /** The ids of the keys, the sealing one first; empty in clear. */
@@ -391,13 +385,5 @@ public final class Envelope {
                 mac.doFinal(ByteBuffer.allocate(8).putLong(salt).array()), "AES");
         saltKeys[place] = new SaltKey(key, salt, made);
         return made;
-    }
-
-    private static byte[] sha256(String text) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
     }
 }

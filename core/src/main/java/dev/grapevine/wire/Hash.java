@@ -3,6 +3,8 @@ package dev.grapevine.wire;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 
 /**
  * 64-bit hashes that are equal on every node and in every JVM: FNV-1a over UTF-16 units and the finalizer of
@@ -50,5 +52,14 @@ public final class Hash {
         bits = (bits ^ bits >>> 30) * 0xBF58_476D_1CE4_E5B9L;
         bits = (bits ^ bits >>> 27) * 0x94D0_49BB_1331_11EBL;
         return bits ^ bits >>> 31;
+    }
+
+    /** For the hashes that must be cryptographic. */
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
     }
 }

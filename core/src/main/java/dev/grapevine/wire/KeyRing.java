@@ -3,7 +3,6 @@ package dev.grapevine.wire;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import javax.crypto.SecretKey;
@@ -86,7 +85,7 @@ public final class KeyRing {
      * random.
      */
     public static long fingerprint(byte[] key) {
-        MessageDigest sha = sha256();
+        MessageDigest sha = Hash.sha256();
         sha.update("grapevine recording".getBytes(StandardCharsets.US_ASCII));
         return ByteBuffer.wrap(sha.digest(key)).getLong();
     }
@@ -116,14 +115,6 @@ public final class KeyRing {
     private static Key keyOf(byte[] key) {
         if (key.length != KEY_BYTES)
             throw new IllegalArgumentException("a key has " + KEY_BYTES + " bytes, not " + key.length);
-        return new Key(sha256().digest(key)[0] & 0xFF, new SecretKeySpec(key, "AES"));
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return new Key(Hash.sha256().digest(key)[0] & 0xFF, new SecretKeySpec(key, "AES"));
     }
 }

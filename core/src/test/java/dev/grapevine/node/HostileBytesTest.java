@@ -37,7 +37,7 @@ class HostileBytesTest {
 
     private static NodeMachine node(int id, @Nullable KeyRing keys) {
         MembershipSettings membership = MembershipSettings.of(MembershipSettings.Profile.LAN);
-        return new NodeMachine(new NodeSettings("c", "n" + id, 1000, address(id), keys, id, membership), random(id));
+        return new NodeMachine(NodeNet.settings("c", "n" + id, 1000, address(id), keys, id, membership), random(id));
     }
 
     private static long badPackets(NodeMachine node) {
@@ -221,7 +221,6 @@ class HostileBytesTest {
         Part.of(new Message.Known(member(99))).put(packet);
         envelope.close(packet, 0);
         give(node, new Input.Datagram(address(1), packet.flip()));
-        assertThat(node.unknownMessages()).isOne();
         assertThat(node.membership().members()).contains(member(99));
     }
 

@@ -3,15 +3,18 @@ package dev.grapevine.node;
 import static dev.grapevine.swim.Members.address;
 import static dev.grapevine.swim.Members.random;
 
+import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.Exchange;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.KeyRing;
 import java.nio.ByteBuffer;
@@ -58,7 +61,30 @@ class NodeNet {
 
     static NodeSettings settings(int node, @Nullable KeyRing keys) {
         MembershipSettings lan = MembershipSettings.of(Profile.LAN);
-        return new NodeSettings("c", "n" + node, 1000, address(node + 1), keys, node + 1, lan);
+        return settings("c", "n" + node, 1000, address(node + 1), keys, node + 1, lan);
+    }
+
+    /** No tags, and rumors go by push and pull to one member in each gossip period. */
+    static NodeSettings settings(
+            String cluster,
+            String name,
+            long generation,
+            Address address,
+            @Nullable KeyRing keys,
+            long secret,
+            MembershipSettings membership) {
+        return new NodeSettings(
+                cluster,
+                name,
+                generation,
+                address,
+                Tags.NONE,
+                keys,
+                secret,
+                membership,
+                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                List.of(),
+                PartSettings.DEFAULT);
     }
 
     /** A node sends a packet, as a datagram or on a stream. */

@@ -9,6 +9,7 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.membership.Member;
+import dev.grapevine.swim.Membership;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.UpdateQueue;
 import dev.grapevine.wire.Encodable;
@@ -39,8 +40,8 @@ class NodeStreamsTest {
     private final List<String> reports = new ArrayList<>();
     private final Effects effects = new Effects();
     private final Envelope envelope = new Envelope("c", null, 1);
-    private final Contacts contacts = new Contacts(envelope, 1_400, Long.MAX_VALUE);
-    private final PacketWriter writer = new PacketWriter(envelope, contacts, 1400, new UpdateQueue(), () -> 1);
+    private final Contacts contacts = new Contacts(envelope, Long.MAX_VALUE);
+    private final PacketWriter writer = new PacketWriter(envelope, contacts, new UpdateQueue(), () -> 1);
     private final NodeStreams streams = new NodeStreams(
             new NodeStreams.Receiver() {
                 @Override
@@ -50,11 +51,10 @@ class NodeStreamsTest {
                 }
 
                 @Override
-                public void probeAccepted(Address peer, int sequence) {}
-
-                @Override
-                public void probeFailed(Address peer, int sequence, CloseReason reason) {
-                    reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
+                public void probed(Membership.Input outcome) {
+                    if (outcome
+                            instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
+                        reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
                 }
 
                 @Override

@@ -24,7 +24,7 @@ public final class PacketFuzz {
         if (body.length > 60_000) return;
         MembershipSettings times = MembershipSettings.of(Profile.LAN);
         NodeMachine node = new NodeMachine(
-                new NodeSettings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, times),
+                NodeNet.settings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, times),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
         give(node, new Input.Tick(), 0);

@@ -55,7 +55,7 @@ class PartialViewTest {
     private static NodeSettings settings() {
         MembershipSettings lan =
                 MembershipSettings.of(MembershipSettings.Profile.LAN).withPartialView();
-        return new NodeSettings("c", "n", 1, address(1), null, 1, lan);
+        return NodeNet.settings("c", "n", 1, address(1), null, 1, lan);
     }
 
     private static byte[] bytes(HyParView.Message message) {

@@ -22,7 +22,7 @@ class WriteTimeTest {
     @Test
     void aWriteIsStampedWithItsOwnTime() {
         MembershipSettings lan = MembershipSettings.of(MembershipSettings.Profile.LAN);
-        NodeMachine node = new NodeMachine(new NodeSettings("c", "n", 1000, address(1), null, 1, lan), random(1));
+        NodeMachine node = new NodeMachine(NodeNet.settings("c", "n", 1000, address(1), null, 1, lan), random(1));
         StateKey key = StateKey.shared(Spaces.latest("config"), "mode");
         node.handle(new Input.WallClock(1_700_000_000_000L), 5_000_000, new Effects());
         node.handle(

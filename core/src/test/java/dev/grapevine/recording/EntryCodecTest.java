@@ -248,7 +248,6 @@ class EntryCodecTest {
                 77,
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, Exchange.PULL, true),
-                1_300,
                 List.of(V6),
                 PartSettings.DEFAULT);
         Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, false, EntryEncoder.settings(was));

@@ -149,17 +149,17 @@ class EnvelopeTest {
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
         };
         for (Envelope node : new Envelope[] {a, b}) {
-            node.keys(node.keys().plus(NEW));
+            node.changeKeys(ring -> ring.plus(NEW));
             bothWays.run();
         }
         for (Envelope node : new Envelope[] {a, b}) {
-            node.keys(node.keys().use(NEW));
+            node.changeKeys(ring -> ring.use(NEW));
             bothWays.run();
         }
         byte[] late = pack(new Envelope("c", KeyRing.of(OLD), 44), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
-            node.keys(node.keys().minus(OLD));
+            node.changeKeys(ring -> ring.minus(OLD));
             bothWays.run();
         }
         refuses(a, late, Reason.UNKNOWN_KEY);
@@ -177,7 +177,7 @@ class EnvelopeTest {
         for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.plus(key(i));
         KeyRing last = full;
         assertThatThrownBy(() -> last.plus(key(99))).hasMessageContaining("at most 8 keys");
-        assertThatThrownBy(() -> envelope(false).keys(ring)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
     }
 
     /** Key and nonce: the salt in bytes 4 to 9 determines the key. */
@@ -192,7 +192,7 @@ class EnvelopeTest {
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
-            if (i == packets / 2) one.keys(one.keys().plus(NEW).use(NEW)); // not even after a change of keys
+            if (i == packets / 2) one.changeKeys(ring -> ring.plus(NEW).use(NEW)); // not even after a change of keys
             nonces.add(nonce(pack(one, "x")));
             nonces.add(nonce(pack(other, "x")));
         }

@@ -1,12 +1,17 @@
 package dev.grapevine.sim;
 
+import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.Exchange;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.node.NodeMachine;
 import dev.grapevine.node.NodeSettings;
+import dev.grapevine.node.PartSettings;
 import dev.grapevine.wire.KeyRing;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Nodes for tests. Host 7 runs the member {@code n7}. */
@@ -24,7 +29,18 @@ final class TestNodes {
     static Machine node(
             String name, Start start, Address address, MembershipSettings membership, @Nullable KeyRing keys) {
         long secret = start.random().nextLong();
-        return new NodeMachine(
-                new NodeSettings("sim", name, start.epochMillis(), address, keys, secret, membership), start.random());
+        NodeSettings settings = new NodeSettings(
+                "sim",
+                name,
+                start.epochMillis(),
+                address,
+                Tags.NONE,
+                keys,
+                secret,
+                membership,
+                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                List.of(),
+                PartSettings.DEFAULT);
+        return new NodeMachine(settings, start.random());
     }
 }

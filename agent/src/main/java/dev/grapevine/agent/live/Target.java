@@ -2,7 +2,6 @@ package dev.grapevine.agent.live;
 
 import dev.grapevine.agent.report.Keys;
 import dev.grapevine.agent.report.Output;
-import dev.grapevine.node.Inspection;
 import dev.grapevine.node.Report;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.wire.KeyRing;
@@ -48,18 +47,18 @@ final class Target {
     Report ask(String member, Output output) throws IOException {
         KeyRing keys = keys(output);
         InetSocketAddress address = output.address(at, DEFAULT_PORT);
-        Inspection inspection = new Inspection(cluster, keys, new SecureRandom().nextLong(), member);
+        Inquiry inquiry = new Inquiry(cluster, keys, new SecureRandom().nextLong(), member);
         boolean greeted = false;
         try (Socket socket = new Socket()) {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             byte[] piece = new byte[1 << 16];
             while (true) {
-                socket.getOutputStream().write(inspection.next());
+                socket.getOutputStream().write(inquiry.next());
                 int count = socket.getInputStream().read(piece);
                 if (count < 0) throw new IOException(hungUp(address, refusal(keys != null, greeted)));
                 greeted = true;
-                Report report = inspection.received(ByteBuffer.wrap(piece, 0, count));
+                Report report = inquiry.received(ByteBuffer.wrap(piece, 0, count));
                 if (report != null) return report;
             }
         } catch (SocketTimeoutException silent) {

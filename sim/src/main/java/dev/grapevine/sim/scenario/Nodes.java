@@ -70,7 +70,6 @@ final class Nodes implements MachineFactory {
                 start.random().nextLong(),
                 settings,
                 rumors,
-                1_400,
                 remembered instanceof NodeEvent.Remember(List<Address> addresses) ? addresses : List.of(),
                 parts);
         return new NodeMachine(node, start.random(), this::intern);

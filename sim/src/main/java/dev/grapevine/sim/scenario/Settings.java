@@ -56,9 +56,9 @@ final class Settings {
     static PartSettings parts(Section section) {
         PartSettings usual = PartSettings.DEFAULT;
         double bytes = section.number("bytes-per-second", usual.stateBytesPerSecond(), 1024, 1e12);
-        return usual.withStateBytesPerSecond((long) bytes)
-                .withKeepsState(section.flag("kept"))
-                .withDayNanos(section.nanos("day", usual.dayNanos()));
+        boolean kept = section.flag("kept");
+        return new PartSettings(
+                usual.maxKeptBytes(), (long) bytes, section.nanos("day", usual.dayNanos()), usual.topics(), kept);
     }
 
     private static Object value(Section section, String key, Object byDefault) {

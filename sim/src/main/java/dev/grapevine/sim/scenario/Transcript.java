@@ -81,7 +81,7 @@ public final class Transcript implements Observer {
     }
 
     private static String packet(Host host, ByteBuffer packet) {
-        return host.machine() instanceof NodeMachine node ? node.describe(packet) : packet.remaining() + " bytes";
+        return host.machine() instanceof NodeMachine node ? PacketText.of(packet, node) : packet.remaining() + " bytes";
     }
 
     private String name(Address address) {

@@ -1,7 +1,7 @@
-package dev.grapevine.node;
+package dev.grapevine.sim.scenario;
 
+import dev.grapevine.node.NodeMachine;
 import dev.grapevine.swim.Message;
-import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Introduction;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
@@ -13,19 +13,14 @@ import org.jspecify.annotations.Nullable;
 final class PacketText {
     private PacketText() {}
 
-    static String of(ByteBuffer packet, Envelope envelope, Protocols protocols) {
-        if (envelope.sealed()) return "a sealed packet";
+    static String of(ByteBuffer packet, NodeMachine node) {
         StringJoiner names = new StringJoiner(", ");
         try {
-            ByteBuffer body = envelope.body(packet);
-            if (envelope.isIntroduced(packet)
-                    && Introduction.decode(body, false).cookie() != 0) names.add("address check");
-            Part.forEach(
-                    body,
-                    (fields, type) -> names.add(name(
-                            protocols.hasProtocol(type)
-                                    ? protocols.decode(type, fields)
-                                    : Message.decode(type, fields, member -> member))));
+            boolean clear = node.peek(packet, message -> {
+                if (!(message instanceof Introduction introduction)) names.add(name(message));
+                else if (introduction.cookie() != 0) names.add("address check");
+            });
+            if (!clear) return "a sealed packet";
         } catch (MalformedPacketException e) {
             names.add("unreadable: " + e.reason());
         }

@@ -3,13 +3,12 @@ package dev.grapevine.wire;
 import java.nio.ByteBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * Derives numbers that nobody can guess without this secret's 64 random bits: SHA-256 over these bits and the purpose
  * of the number.
  */
-public final class Secret {
+public final class ProcessSecret {
     /** The purpose of a number. Equal arguments give different numbers for different purposes. */
     public enum Use {
         /** Identifies one process of a sender in its packets. */
@@ -22,18 +21,13 @@ public final class Secret {
         GREETING
     }
 
-    private final MessageDigest sha;
+    private final MessageDigest sha = Hash.sha256();
     private final byte[] digest = new byte[32];
     private final ByteBuffer asked = ByteBuffer.allocate(33);
 
     /** @param bits random and new for every process */
-    public Secret(long bits) {
+    public ProcessSecret(long bits) {
         asked.putLong(bits);
-        try {
-            sha = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
     }
 
     /** The number for this purpose and these arguments. */
