@@ -1,5 +1,8 @@
 package dev.grapevine.core;
 
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * An IP address and a port, without a socket. A node receives datagrams and streams at the same address.
  *
@@ -16,7 +19,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
 
     // Written by hand: addresses are compared for every packet, and a record's own methods are slow until compiled.
     @Override
-    public boolean equals(@org.jspecify.annotations.Nullable Object other) {
+    public boolean equals(@Nullable Object other) {
         return other instanceof Address address
                 && low == address.low
                 && port == address.port
@@ -40,10 +43,11 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
      * @throws IllegalArgumentException if {@code ip} has another length
      */
     public static Address of(byte[] ip, int port) {
-        if (ip.length == 4) return ipv4((int) bigEndian(ip, 0, 4), port);
+        ByteBuffer bytes = ByteBuffer.wrap(ip);
+        if (ip.length == 4) return ipv4(bytes.getInt(), port);
         if (ip.length != 16) throw new IllegalArgumentException(ip.length + " bytes are no IP address");
-        long high = bigEndian(ip, 0, 8);
-        long low = bigEndian(ip, 8, 8);
+        long high = bytes.getLong();
+        long low = bytes.getLong();
         if (high == 0 && low >>> 32 == 0xFFFF) return ipv4((int) low, port);
         return new Address(high, low, port, true);
     }
@@ -54,16 +58,14 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
      * @param defaultPort used if {@code text} has no port
      * @return null if {@code text} is not a literal address; it may be a host name
      */
-    public static @org.jspecify.annotations.Nullable Address parse(String text, int defaultPort) {
+    public static @Nullable Address parse(String text, int defaultPort) {
         return AddressText.parse(text, defaultPort);
     }
 
     /** Four or sixteen bytes in network order. */
     public byte[] ip() {
-        byte[] ip = new byte[v6 ? 16 : 4];
-        if (v6) for (int i = 0; i < 8; i++) ip[i] = (byte) (high >>> (56 - 8 * i));
-        for (int i = 0, n = v6 ? 8 : 4; i < n; i++) ip[ip.length - 1 - i] = (byte) (low >>> (8 * i));
-        return ip;
+        ByteBuffer ip = ByteBuffer.allocate(v6 ? 16 : 4);
+        return (v6 ? ip.putLong(high).putLong(low) : ip.putInt((int) low)).array();
     }
 
     /** The same host with another port. */
@@ -105,11 +107,5 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
     public int hashCode() {
         long mixed = (low * 31 + high) * 0x9E37_79B9_7F4A_7C15L + port * 0xC2B2_AE3D_27D4_EB4FL;
         return (int) (mixed ^ mixed >>> 32);
-    }
-
-    private static long bigEndian(byte[] bytes, int from, int count) {
-        long value = 0;
-        for (int i = from; i < from + count; i++) value = value << 8 | bytes[i] & 0xFF;
-        return value;
     }
 }

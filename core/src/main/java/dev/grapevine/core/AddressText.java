@@ -1,5 +1,8 @@
 package dev.grapevine.core;
 
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and formats {@link Address}es. The JDK's own parser belongs to its resolver, which core may not use. */
@@ -44,47 +47,30 @@ final class AddressText {
 
     private static @Nullable Address v6(String text, int port) {
         int gap = text.indexOf("::");
-        int[] groups = new int[8];
-        if (gap < 0) {
-            if (groups(text, groups, true) != 8) return null;
-        } else {
-            if (text.indexOf("::", gap + 1) >= 0) return null;
-            int[] tail = new int[8];
-            int before = groups(text.substring(0, gap), groups, false);
-            int after = groups(text.substring(gap + 2), tail, true);
-            if (before < 0 || after < 0 || before + after > 7) return null;
-            for (int i = before; i < 8; i++) groups[i] = 0;
-            System.arraycopy(tail, 0, groups, 8 - after, after);
-        }
-        byte[] ip = new byte[16];
-        for (int i = 0; i < 8; i++) {
-            ip[2 * i] = (byte) (groups[i] >>> 8);
-            ip[2 * i + 1] = (byte) groups[i];
-        }
-        return Address.of(ip, port);
+        ByteBuffer head = groups(gap < 0 ? text : text.substring(0, gap), gap < 0);
+        ByteBuffer tail = groups(gap < 0 ? "" : text.substring(gap + 2), true);
+        if (head == null || tail == null) return null;
+        int zeros = 16 - head.remaining() - tail.remaining(); // bytes that the gap stands for
+        if (gap < 0 ? zeros != 0 : zeros <= 0) return null;
+        ByteBuffer ip = ByteBuffer.allocate(16).put(head).put(new byte[zeros]).put(tail);
+        return Address.of(ip.array(), port);
     }
 
     /**
-     * Parses colon-separated groups of 16 bits; returns their number, or -1 for an error. Only the end of an address
-     * may be dotted (RFC 4291 §2.2).
+     * Parses colon-separated groups of 16 bits; null for an error. Only the end of an address may be dotted (RFC 4291
+     * §2.2).
      */
-    private static int groups(String text, int[] into, boolean atEnd) {
-        if (text.isEmpty()) return 0;
-        int count = 0;
-        String[] parts = text.split(":", -1);
+    private static @Nullable ByteBuffer groups(String text, boolean atEnd) {
+        String[] parts = text.isEmpty() ? new String[0] : text.split(":", -1);
+        ByteBuffer bytes = ByteBuffer.allocate(2 * parts.length + 2);
         for (int i = 0; i < parts.length; i++) {
-            if (atEnd && i == parts.length - 1 && parts[i].indexOf('.') >= 0) {
-                long bits = v4Bits(parts[i]);
-                if (bits < 0 || count > 6) return -1;
-                into[count++] = (int) (bits >>> 16);
-                into[count++] = (int) (bits & 0xFFFF);
-                continue;
-            }
-            int value = number(parts[i], 16, 4);
-            if (value < 0 || count > 7) return -1;
-            into[count++] = value;
+            boolean dotted = atEnd && i == parts.length - 1 && parts[i].indexOf('.') >= 0;
+            long value = dotted ? v4Bits(parts[i]) : number(parts[i], 16, 4);
+            if (value < 0) return null;
+            if (dotted) bytes.putInt((int) value);
+            else bytes.putShort((short) value);
         }
-        return count;
+        return bytes.flip();
     }
 
     private static int number(String digits, int radix, int maxDigits) {
@@ -103,32 +89,21 @@ final class AddressText {
             long bits = address.low();
             return (bits >>> 24) + "." + (bits >>> 16 & 255) + "." + (bits >>> 8 & 255) + "." + (bits & 255);
         }
-        int[] groups = new int[8];
-        for (int i = 0; i < 4; i++) {
-            groups[i] = (int) (address.high() >>> (48 - 16 * i)) & 0xFFFF;
-            groups[4 + i] = (int) (address.low() >>> (48 - 16 * i)) & 0xFFFF;
-        }
+        List<String> groups = new ArrayList<>();
+        for (ByteBuffer ip = ByteBuffer.wrap(address.ip()); ip.hasRemaining(); )
+            groups.add(Integer.toHexString(ip.getChar()));
         // RFC 5952 §4.2: shorten the longest run of at least two zero groups, and of equal runs the first.
         int gap = -1;
         int gapLength = 1;
         for (int i = 0; i < 8; i++) {
             int end = i;
-            while (end < 8 && groups[end] == 0) end++;
+            while (end < 8 && groups.get(end).equals("0")) end++;
             if (end - i > gapLength) {
                 gap = i;
                 gapLength = end - i;
             }
         }
-        StringBuilder text = new StringBuilder(39);
-        for (int i = 0; i < 8; i++) {
-            if (i == gap) {
-                text.append("::");
-                i += gapLength - 1;
-                continue;
-            }
-            if (!text.isEmpty() && text.charAt(text.length() - 1) != ':') text.append(':');
-            text.append(Integer.toHexString(groups[i]));
-        }
-        return text.toString();
+        if (gap < 0) return String.join(":", groups);
+        return String.join(":", groups.subList(0, gap)) + "::" + String.join(":", groups.subList(gap + gapLength, 8));
     }
 }

@@ -49,8 +49,6 @@ public record MembershipSettings(
     private static final int BURST = 64;
     private static final double MAX_PHI = 100;
     private static final long MS = 1_000_000L;
-    private static final long SECOND = 1_000 * MS;
-    private static final long THREE_DAYS = 3 * 86_400 * SECOND;
 
     /** Profiles for kinds of networks. */
     public enum Profile {
@@ -59,7 +57,11 @@ public record MembershipSettings(
         /** One data centre: round trips of milliseconds. */
         LAN,
         /** Across the internet: round trips of up to half a second. */
-        WAN
+        WAN;
+
+        private int pick(int local, int lan, int wan) {
+            return this == LOCAL ? local : this == LAN ? lan : wan;
+        }
     }
 
     public MembershipSettings {
@@ -86,40 +88,25 @@ public record MembershipSettings(
 
     /** The settings for a kind of network. */
     public static MembershipSettings of(Profile profile) {
-        return switch (profile) {
-            case LOCAL -> of(300 * MS, 50 * MS, 150 * MS, 50 * MS, 3, 800 * MS, 200 * MS, 2 * SECOND);
-            case LAN -> of(SECOND, 50 * MS, 500 * MS, 200 * MS, 3, 400 * MS, SECOND, 5 * SECOND);
-            case WAN -> of(3 * SECOND, 200 * MS, 2 * SECOND, 500 * MS, 4, 2 * SECOND, 3 * SECOND, 15 * SECOND);
-        };
-    }
-
-    private static MembershipSettings of(
-            long probe,
-            long minTimeout,
-            long maxTimeout,
-            long gossip,
-            int fanout,
-            long suspicion,
-            long seed,
-            long storm) {
+        long probeNanos = profile.pick(300, 1_000, 3_000) * MS;
         return new MembershipSettings(
-                probe,
-                minTimeout,
-                maxTimeout,
-                3,
-                gossip,
-                fanout,
-                suspicion,
-                6,
-                3,
-                8,
-                0.3,
-                storm,
-                seed,
-                600 * probe,
-                THREE_DAYS,
-                0,
-                false);
+                probeNanos,
+                /* minProbeTimeoutNanos= */ profile.pick(50, 50, 200) * MS,
+                /* maxProbeTimeoutNanos= */ profile.pick(150, 500, 2_000) * MS,
+                /* indirectProbes= */ 3,
+                /* gossipNanos= */ profile.pick(50, 200, 500) * MS,
+                /* gossipFanout= */ profile.pick(3, 3, 4),
+                /* suspicionNanos= */ profile.pick(800, 400, 2_000) * MS,
+                /* suspicionStretch= */ 6,
+                /* confirmations= */ 3,
+                /* maxLocalHealth= */ 8,
+                /* stormShare= */ 0.3,
+                /* stormNanos= */ profile.pick(2_000, 5_000, 15_000) * MS,
+                /* seedNanos= */ profile.pick(200, 1_000, 3_000) * MS,
+                /* rememberLeftNanos= */ 600 * probeNanos,
+                /* forgetFailedNanos= */ Duration.ofDays(3).toNanos(),
+                /* phiThreshold= */ 0,
+                /* partial= */ false);
     }
 
     /** The same settings with another time until failed members are forgotten. */

@@ -1,12 +1,14 @@
 package dev.grapevine.wire;
 
 import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * Detects replayed packets. For each sender it stores the newest counter and which of the {@value #WIDTH} before it
  * have arrived (RFC 4303, §3.4.3). Older packets count as replayed. So does a packet that a later one overtook more than
- * ten seconds ago, even if it arrives for the first time: somebody may have held it back. The table takes 156 bytes per
- * place and grows with the number of senders.
+ * ten seconds ago, even if it arrives for the first time: somebody may have held it back. Each sender takes about 250 bytes.
  */
 public final class ReplayWindow {
     /** How far packets may overtake each other. A sender counts its packets to all peers together. */
@@ -15,14 +17,28 @@ public final class ReplayWindow {
     private static final long MARK_NANOS = 5_000_000_000L;
     private static final int WORDS = WIDTH / 64;
 
-    private long[] salts = {};
-    private int[] newest = {}; // 0 in a free place
-    private long[] arrived = {}; // WORDS per place; bit b is counter b modulo WIDTH
-    private int[] before = {}; // newest at the latest mark
-    private int[] tooLate = {}; // newest at the mark before that; counters up to this one no longer count
-    private long[] freshNanos = {}; // when the sender last showed that it runs
+    private static final class Sender {
+        final long[] arrived = new long[WORDS]; // bit b is counter b modulo WIDTH
+        int newest;
+        int before; // newest at the latest mark
+        int tooLate; // newest at the mark before that; counters up to this one no longer count
+        long freshNanos; // when the sender last showed that it runs
+
+        Sender(int counter, long nowNanos) {
+            newest = counter;
+            freshNanos = nowNanos;
+        }
+
+        void advance(int counter) {
+            int steps = counter - newest;
+            if (steps < 0 || steps >= WIDTH) Arrays.fill(arrived, 0);
+            else for (int c = newest + 1; c != counter + 1; c++) arrived[c >>> 6 & WORDS - 1] &= ~(1L << c);
+            newest = counter;
+        }
+    }
+
+    private final Map<Long, Sender> senders = new LinkedHashMap<>(); // by salt
     private long markedNanos;
-    private int senders;
 
     /**
      * Whether this packet arrives for the first time. Call this once per packet, after its seal was checked.
@@ -32,94 +48,44 @@ public final class ReplayWindow {
      */
     public boolean isNew(long salt, int counter, long nowNanos) {
         if (counter == 0) return false;
-        if (nowNanos - markedNanos >= MARK_NANOS) {
-            tooLate = nowNanos - markedNanos >= 2 * MARK_NANOS ? newest.clone() : before;
-            before = newest.clone();
-            markedNanos = nowNanos;
-        }
-        if (4 * (senders + 1) > 3 * salts.length) grow();
-        int place = place(salt);
-        if (newest[place] == 0) {
-            senders++;
-            freshNanos[place] = nowNanos;
-            salts[place] = salt;
-            newest[place] = counter;
-        } else if (Integer.compareUnsigned(counter, newest[place]) > 0) {
-            advance(place, counter);
-        } else if (Integer.compareUnsigned(newest[place] - counter, WIDTH) >= 0) {
-            return false;
-        }
-        if (Integer.compareUnsigned(counter, tooLate[place]) <= 0) return false;
-        int word = place * WORDS + (counter >>> 6 & WORDS - 1);
+        if (nowNanos - markedNanos >= MARK_NANOS) mark(nowNanos);
+        Sender sender = senders.get(salt);
+        if (sender == null) senders.put(salt, sender = new Sender(counter, nowNanos));
+        else if (Integer.compareUnsigned(counter, sender.newest) > 0) sender.advance(counter);
+        else if (Integer.compareUnsigned(sender.newest - counter, WIDTH) >= 0) return false;
+        if (Integer.compareUnsigned(counter, sender.tooLate) <= 0) return false;
+        int word = counter >>> 6 & WORDS - 1;
         long bit = 1L << counter;
-        if ((arrived[word] & bit) != 0) return false;
-        arrived[word] |= bit;
+        if ((sender.arrived[word] & bit) != 0) return false;
+        sender.arrived[word] |= bit;
         return true;
+    }
+
+    private void mark(long nowNanos) {
+        for (Sender each : senders.values()) {
+            each.tooLate = nowNanos - markedNanos >= 2 * MARK_NANOS ? each.newest : each.before;
+            each.before = each.newest;
+        }
+        markedNanos = nowNanos;
     }
 
     /** When a packet of this sender last counted as fresh. {@link #isNew} must have seen the sender. */
     public long freshNanos(long salt) {
-        return freshNanos[place(salt)];
+        return Objects.requireNonNull(senders.get(salt)).freshNanos;
     }
 
     /** The latest packet of this sender counts as fresh. */
     public void fresh(long salt, long nowNanos) {
-        freshNanos[place(salt)] = nowNanos;
-    }
-
-    private void advance(int place, int counter) {
-        int from = place * WORDS;
-        int steps = counter - newest[place];
-        if (steps < 0 || steps >= WIDTH) Arrays.fill(arrived, from, from + WORDS, 0);
-        else for (int c = newest[place] + 1; c != counter + 1; c++) arrived[from + (c >>> 6 & WORDS - 1)] &= ~(1L << c);
-        newest[place] = counter;
+        Objects.requireNonNull(senders.get(salt)).freshNanos = nowNanos;
     }
 
     /** Number of senders in the table. */
     public int senders() {
-        return senders;
+        return senders.size();
     }
 
     /** Forgets all senders. The caller must make sure that no earlier packet can still be opened. */
     public void clear() {
-        salts = new long[0];
-        newest = new int[0];
-        before = new int[0];
-        tooLate = new int[0];
-        arrived = new long[0];
-        freshNanos = new long[0];
-        senders = 0;
-    }
-
-    private int place(long salt) {
-        int place = (int) Hash.mix(salt) & salts.length - 1;
-        while (newest[place] != 0 && salts[place] != salt) place = place + 1 & salts.length - 1;
-        return place;
-    }
-
-    private void grow() {
-        long[] oldSalts = salts;
-        int[] oldNewest = newest;
-        int[] oldBefore = before;
-        int[] oldTooLate = tooLate;
-        long[] oldArrived = arrived;
-        long[] oldFresh = freshNanos;
-        int size = Math.max(16, 2 * oldSalts.length);
-        salts = new long[size];
-        newest = new int[size];
-        before = new int[size];
-        tooLate = new int[size];
-        freshNanos = new long[size];
-        arrived = new long[size * WORDS];
-        for (int i = 0; i < oldSalts.length; i++) {
-            if (oldNewest[i] == 0) continue;
-            int place = place(oldSalts[i]);
-            salts[place] = oldSalts[i];
-            newest[place] = oldNewest[i];
-            before[place] = oldBefore[i];
-            tooLate[place] = oldTooLate[i];
-            freshNanos[place] = oldFresh[i];
-            System.arraycopy(oldArrived, i * WORDS, arrived, place * WORDS, WORDS);
-        }
+        senders.clear();
     }
 }

@@ -5,7 +5,7 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.CodingErrorAction;
+import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -118,34 +118,11 @@ public final class Wire {
         int bytes = utf8Size(text);
         putVarint(to, bytes);
         if (bytes == text.length()) for (int i = 0; i < bytes; i++) put(to, text.charAt(i));
-        else putWide(to, text);
+        else to.put(text.getBytes(StandardCharsets.UTF_8));
     }
 
     private static void put(ByteBuffer to, char c) {
         to.put((byte) (c < 0x80 ? c : '?')); // an unpaired surrogate
-    }
-
-    // A method of its own: together they are too long for the JVM's compiler to inline.
-    private static void putWide(ByteBuffer to, String text) {
-        for (int i = 0, n = text.length(); i < n; i++) {
-            char c = text.charAt(i);
-            if (c < 0x80) to.put((byte) c);
-            else if (c < 0x800) {
-                to.put((byte) (0xC0 | c >> 6));
-                to.put((byte) (0x80 | c & 0x3F));
-            } else if (Character.isHighSurrogate(c) && i + 1 < n && Character.isLowSurrogate(text.charAt(i + 1))) {
-                int point = Character.toCodePoint(c, text.charAt(++i));
-                to.put((byte) (0xF0 | point >> 18));
-                to.put((byte) (0x80 | point >> 12 & 0x3F));
-                to.put((byte) (0x80 | point >> 6 & 0x3F));
-                to.put((byte) (0x80 | point & 0x3F));
-            } else if (Character.isSurrogate(c)) to.put((byte) '?');
-            else {
-                to.put((byte) (0xE0 | c >> 12));
-                to.put((byte) (0x80 | c >> 6 & 0x3F));
-                to.put((byte) (0x80 | c & 0x3F));
-            }
-        }
     }
 
     /** Reads a text that {@link #putText} wrote, of at most {@code maxBytes} bytes. */
@@ -153,22 +130,14 @@ public final class Wire {
         int length = (int) varint(from, maxBytes);
         need(from, length);
         int start = from.position();
+        from.position(start + length);
         if (from.hasArray()) {
             String text = new String(from.array(), from.arrayOffset() + start, length, StandardCharsets.UTF_8);
-            if (text.indexOf('\uFFFD') < 0) { // which stands for bad bytes
-                from.position(start + length);
-                return text;
-            }
+            if (text.indexOf('\uFFFD') < 0) return text; // which stands for bad bytes
         }
-        ByteBuffer bytes = from.slice(start, length);
         try {
-            String text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .onMalformedInput(CodingErrorAction.REPORT)
-                    .decode(bytes)
-                    .toString();
-            from.position(start + length);
-            return text;
+            CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder();
+            return strict.decode(from.slice(start, length)).toString();
         } catch (CharacterCodingException e) {
             throw new MalformedPacketException(Reason.BAD_TEXT, start);
         }
