@@ -38,7 +38,6 @@ public record Member(
      */
     public static final long MAX_INCARNATION = (1L << 40) - 1;
 
-    private static final int FIXED_BYTES = 3; // of the status and the two versions
     private static final long MAX_CLOCK = 1L << 43; // milliseconds until the year 2248
     private static final long MAX_STEP = 1L << 20;
 
@@ -74,16 +73,6 @@ public record Member(
     @Override
     public int hashCode() {
         return versionHash();
-    }
-
-    /** Size of this member on the wire, bytes. */
-    public int sizeBytes() {
-        return FIXED_BYTES
-                + Wire.textSize(name)
-                + Wire.varintSize(generation)
-                + Wire.varintSize(incarnation)
-                + Wire.addressSize(address)
-                + tags.sizeBytes();
     }
 
     /** Whether the member is alive or suspect. Such members are probed, receive gossip, and count. */

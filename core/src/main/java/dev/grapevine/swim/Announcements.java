@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Broadcasts news about members through a tree that needs no upkeep.
@@ -40,7 +39,7 @@ final class Announcements {
     private final Turn turn;
     private final View view;
     private final Sync sync;
-    private final Map<Integer, Pending> pending = new LinkedHashMap<>();
+    private final LinkedHashMap<Integer, Pending> pending = new LinkedHashMap<>();
     private int sequence;
 
     Announcements(Turn turn, View view, Sync sync) {
@@ -101,11 +100,11 @@ final class Announcements {
         int start = later ? others.size() : 0;
         int bytes = 0;
         for (int i = start; i < others.size() && !to.isStream(); i++) {
-            bytes += others.get(i).sizeBytes();
+            bytes += MessageFields.sizeBytes(others.get(i));
             if (bytes <= PACKET_BYTES) continue;
             sendRows(joiner, others.subList(start, i), to);
             start = i;
-            bytes = others.get(i).sizeBytes();
+            bytes = MessageFields.sizeBytes(others.get(i));
         }
         sendRows(joiner, others.subList(start, others.size()), to);
         int row = turn.table.row(joiner.name());
@@ -122,31 +121,23 @@ final class Announcements {
      */
     private void pass(News news, Range range, int children, long but) {
         MemberTable table = turn.table;
-        int[] targets = table.between(range.from(), range.to());
-        int count = 0;
-        for (int row : targets)
+        List<Integer> targets = new ArrayList<>();
+        for (int row : table.between(range.from(), range.to()))
             if (row != turn.self.row
                     && table.hash(row) != but
                     && table.member(row).isLive()
-                    && news.isFor(row)) insert(row, targets, count++, range.from());
+                    && news.isFor(row)) targets.add(row);
+        targets.sort((a, b) -> Long.compareUnsigned(table.hash(a) - range.from(), table.hash(b) - range.from()));
+        int count = targets.size();
         int parts = Math.min(children, count);
         for (int i = 0; i < parts; i++) {
             int start = (int) ((long) count * i / parts);
             int end = (int) ((long) count * (i + 1) / parts);
-            int child = targets[start];
+            int child = targets.get(start);
             long hash = table.hash(child);
-            long to = end == count ? range.to() : table.hash(targets[end]) - 1;
+            long to = end == count ? range.to() : table.hash(targets.get(end)) - 1;
             give(news, child, end - start == 1 ? NOBODY : new Range(hash + 1, to));
         }
-    }
-
-    /** Insertion sort by place on the ring from {@code from} on; rows arrive nearly sorted. */
-    private void insert(int row, int[] sorted, int count, long from) {
-        long place = turn.table.hash(row) - from;
-        int at = count;
-        for (; at > 0 && Long.compareUnsigned(turn.table.hash(sorted[at - 1]) - from, place) > 0; at--)
-            sorted[at] = sorted[at - 1];
-        sorted[at] = row;
     }
 
     /** Sends the news to the member in that row, which then covers {@code behind}. */
@@ -156,8 +147,8 @@ final class Announcements {
         // One message, because a newcomer that passes the news on needs the whole table for it.
         List<Member> others = needsTable ? news.others() : List.of();
         int bytes = 0;
-        for (Member member : news.members) bytes += member.sizeBytes();
-        for (Member member : others) bytes += member.sizeBytes();
+        for (Member member : news.members) bytes += MessageFields.sizeBytes(member);
+        for (Member member : others) bytes += MessageFields.sizeBytes(member);
         boolean byStream = bytes > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
         int number = byStream ? FIRST_SEQUENCE + sequence : 0;
@@ -166,8 +157,7 @@ final class Announcements {
             turn.send(child.address(), message);
             return;
         }
-        if (pending.size() >= MAX_PENDING)
-            pending.remove(pending.keySet().iterator().next());
+        if (pending.size() >= MAX_PENDING) pending.pollFirstEntry();
         pending.put(number, new Pending(news, behind, turn.table.hash(row)));
         turn.effects.add(new Membership.Effect.SendByStream(
                 child.address(), number, message, 2 * turn.settings.maxProbeTimeoutNanos()));

@@ -3,9 +3,9 @@ package dev.grapevine.swim;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Timers;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +45,7 @@ public final class HyParView {
         }
     }
 
-    /** Most peers in a shuffle; further ones in a peer's message are ignored. */
+    /** Most peers in a shuffle; a message with more is malformed. */
     public static final int MAX_SHUFFLED = 64;
 
     /** The messages between nodes. */
@@ -256,7 +256,7 @@ public final class HyParView {
     private @Nullable Address randomCandidate() {
         List<Address> candidates = new ArrayList<>();
         for (Address peer : passive) if (!requested.contains(peer) && !refusedBy.contains(peer)) candidates.add(peer);
-        return candidates.isEmpty() ? null : candidates.get(random.nextInt(candidates.size()));
+        return candidates.isEmpty() ? null : any(candidates);
     }
 
     private void request(Address peer, boolean urgent, long nowNanos, List<Effect> effects) {
@@ -273,7 +273,7 @@ public final class HyParView {
     private void addActive(Address peer, List<Effect> effects) {
         if (active.contains(peer)) return;
         if (active.size() >= settings.activeSize()) {
-            Address leaving = active.get(random.nextInt(active.size()));
+            Address leaving = any(active);
             removeActive(leaving, effects);
             addPassive(leaving, List.of());
             effects.add(new Effect.Send(leaving, new Message.Disconnect()));
@@ -292,13 +292,9 @@ public final class HyParView {
     private void addPassive(Address peer, List<Address> sacrificeFirst) {
         if (peer.equals(self) || active.contains(peer) || passive.contains(peer)) return;
         if (passive.size() >= settings.passiveSize()) {
-            Address leaving = null;
-            for (Address one : sacrificeFirst)
-                if (passive.contains(one)) {
-                    leaving = one;
-                    break;
-                }
-            passive.remove(leaving == null ? passive.get(random.nextInt(passive.size())) : leaving);
+            Optional<Address> sent =
+                    sacrificeFirst.stream().filter(passive::contains).findFirst();
+            passive.remove(sent.orElseGet(() -> any(passive)));
         }
         passive.add(peer);
     }
@@ -307,7 +303,7 @@ public final class HyParView {
         List<Address> others = new ArrayList<>(active);
         others.remove(one);
         others.remove(another);
-        return others.isEmpty() ? null : others.get(random.nextInt(others.size()));
+        return others.isEmpty() ? null : any(others);
     }
 
     // ---- shuffles
@@ -317,7 +313,7 @@ public final class HyParView {
         refusedBy.clear();
         fill(nowNanos, effects);
         if (active.isEmpty()) return;
-        Address target = active.get(random.nextInt(active.size()));
+        Address target = any(active);
         List<Address> shuffled = new ArrayList<>();
         shuffled.add(self);
         List<Address> others = new ArrayList<>(active);
@@ -332,22 +328,21 @@ public final class HyParView {
         if (origin.equals(self)) return;
         Address next = ttl <= 1 ? null : randomActiveExcept(from, origin);
         if (next != null) {
-            List<Address> bounded = bounded(peers);
             int left = Math.min(ttl, settings.activeWalk()) - 1;
-            effects.add(new Effect.Send(next, new Message.Shuffle(origin, bounded, left)));
+            effects.add(new Effect.Send(next, new Message.Shuffle(origin, peers, left)));
             return;
         }
-        List<Address> returned = sample(passive, bounded(peers).size());
+        List<Address> returned = sample(passive, peers.size());
         effects.add(new Effect.Send(origin, new Message.ShuffleReply(returned)));
         integrate(peers, returned);
     }
 
-    private void integrate(Collection<Address> peers, List<Address> sent) {
-        for (Address peer : bounded(List.copyOf(peers))) addPassive(peer, sent);
+    private void integrate(List<Address> peers, List<Address> sent) {
+        for (Address peer : peers) addPassive(peer, sent);
     }
 
-    private static List<Address> bounded(List<Address> peers) {
-        return peers.subList(0, Math.min(peers.size(), MAX_SHUFFLED));
+    private Address any(List<Address> peers) {
+        return peers.get(random.nextInt(peers.size()));
     }
 
     private List<Address> sample(List<Address> from, int count) {

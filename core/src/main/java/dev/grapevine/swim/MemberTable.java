@@ -5,7 +5,9 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +29,6 @@ final class MemberTable {
     private int size;
     private int[] index = new int[32]; // row + 1 by hash slot; 0 is empty
     private int live;
-    private int suspects;
     private int failed;
     private int digest;
 
@@ -74,10 +75,6 @@ final class MemberTable {
         return live;
     }
 
-    int suspects() {
-        return suspects;
-    }
-
     int failed() {
         return failed;
     }
@@ -107,6 +104,13 @@ final class MemberTable {
     Entry entry(String name) {
         int row = row(name);
         return row < 0 ? null : entry(row);
+    }
+
+    /** The entries of all members with this status. */
+    List<Entry> entries(Status status) {
+        List<Entry> found = new ArrayList<>();
+        for (int row = 0; row < size; row++) if (members[row].status() == status) found.add(entry(row));
+        return found;
     }
 
     /** Adds a member with a new name and returns its row. */
@@ -193,59 +197,42 @@ final class MemberTable {
     }
 
     /**
-     * Draws up to {@code wanted} distinct live members into {@code into}, uniformly, without {@code not} and {@code
-     * alsoNot}. Returns how many it found. The number of draws is bounded, so a table of mostly dead members may give
-     * fewer.
+     * Draws up to {@code wanted} distinct live members, uniformly, without {@code not} and {@code alsoNot}. The number
+     * of draws is bounded, so a table of mostly dead members may give fewer.
      */
-    int sample(Member[] into, int wanted, Entry not, @Nullable Entry alsoNot, RandomGenerator random) {
-        int found = 0;
+    List<Member> sample(int wanted, Entry not, @Nullable Entry alsoNot, RandomGenerator random) {
         int but = alsoNot == null ? -1 : alsoNot.row;
         int candidates = live - (not.member.isLive() ? 1 : 0) - (alsoNot != null && alsoNot.member.isLive() ? 1 : 0);
-        wanted = Math.min(Math.min(wanted, into.length), candidates);
-        if (wanted <= 0) return 0;
+        wanted = Math.min(wanted, candidates);
+        List<Member> drawn = new ArrayList<>();
+        if (wanted <= 0) return drawn;
         int offset = random.nextInt(size);
-        if (wanted * 3 >= candidates || live * 4 < size) return reservoir(into, wanted, not.row, but, random);
-        int[] rows = new int[wanted];
-        for (int draws = 0; found < wanted && draws < 64 * wanted; draws++) {
+        if (wanted * 3 >= candidates || live * 4 < size) return reservoir(wanted, not.row, but, random);
+        for (int draws = 0; drawn.size() < wanted && draws < 64 * wanted; draws++) {
             int row = draws == 0 ? offset : random.nextInt(size);
-            if (row == not.row || row == but || !members[row].isLive() || contains(rows, found, row)) continue;
-            rows[found] = row;
-            into[found++] = members[row];
-        }
-        return found;
-    }
-
-    private int reservoir(Member[] into, int wanted, int not, int alsoNot, RandomGenerator random) {
-        int seen = 0;
-        for (int row = 0; row < size; row++) {
             Member member = members[row];
-            if (row == not || row == alsoNot || !member.isLive()) continue;
-            if (seen < wanted) into[seen] = member;
-            else {
-                int place = random.nextInt(seen + 1);
-                if (place < wanted) into[place] = member;
-            }
-            seen++;
+            if (row != not.row && row != but && member.isLive() && !drawn.contains(member)) drawn.add(member);
         }
-        return Math.min(seen, wanted);
+        return drawn;
     }
 
-    private static boolean contains(int[] among, int count, int row) {
-        for (int i = 0; i < count; i++) if (among[i] == row) return true;
-        return false;
+    private List<Member> reservoir(int wanted, int not, int alsoNot, RandomGenerator random) {
+        List<Member> drawn = new ArrayList<>(wanted);
+        for (int row = 0, seen = 0; row < size; row++) {
+            if (row == not || row == alsoNot || !members[row].isLive()) continue;
+            if (seen++ < wanted) drawn.add(members[row]);
+            else {
+                int place = random.nextInt(seen);
+                if (place < wanted) drawn.set(place, members[row]);
+            }
+        }
+        return drawn;
     }
 
     private void count(int row, int by) {
         Member member = members[row];
-        switch (member.status()) {
-            case ALIVE -> live += by;
-            case SUSPECT -> {
-                live += by;
-                suspects += by;
-            }
-            case FAILED -> failed += by;
-            case LEFT -> {}
-        }
+        if (member.isLive()) live += by;
+        if (member.status() == Status.FAILED) failed += by;
         if (by > 0) versions[row] = member.status() == Status.LEFT ? 0 : member.versionHash(hashes[row]);
         digest ^= versions[row];
     }

@@ -125,7 +125,10 @@ public final class Membership {
                 if (self.holder() == null || isForOutsiders(message)) received(from, message);
             }
             case Input.StreamAccepted(Address to, int sequence) -> prober.streamAccepted(sequence);
-            case Input.StreamFailed(Address to, int sequence, CloseReason reason) -> streamFailed(sequence, reason);
+            case Input.StreamFailed(Address to, int sequence, CloseReason reason) -> {
+                prober.streamFailed(sequence, reason);
+                announcements.streamFailed(sequence);
+            }
             case Input.Commanded(MemberCommand command) -> commanded(command);
             case Input.Remember(List<Address> addresses) -> seeds.remember(addresses);
             case Input.Resolved(String host, int port, List<Address> addresses) ->
@@ -225,11 +228,6 @@ public final class Membership {
         if (answers || turn.table.size() <= FEW) sync.onReturn(from);
     }
 
-    private void streamFailed(int sequence, CloseReason reason) {
-        prober.streamFailed(sequence, reason);
-        announcements.streamFailed(sequence);
-    }
-
     private void tick() {
         for (Timer due; (due = turn.timers.pollDue(turn.nowNanos)) != null; ) {
             switch (due) {
@@ -282,7 +280,7 @@ public final class Membership {
 
     private void paused(long lostNanos) {
         turn.health.paused(lostNanos);
-        prober.paused(lostNanos);
+        prober.paused();
         suspicions.paused(lostNanos);
         // After a long pause others may be about to declare this node failed. A newer incarnation stops them. A short
         // pause can wait for an accusation, and a node that pauses often must not flood the cluster with incarnations.
@@ -383,10 +381,8 @@ public final class Membership {
             while (reserve.size() > wanted) reserve.remove(random.nextInt(reserve.size()));
             return reserve;
         }
-        Member[] drawn = new Member[wanted];
-        int count = turn.table.sample(drawn, wanted, turn.self, null, random);
-        List<Address> peers = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) peers.add(drawn[i].address());
+        List<Address> peers = new ArrayList<>();
+        for (Member member : turn.table.sample(wanted, turn.self, null, random)) peers.add(member.address());
         return peers;
     }
 
@@ -397,18 +393,6 @@ public final class Membership {
      */
     public void prefer(ToLongBiFunction<Member, Member> detour) {
         prober.prefer(detour);
-    }
-
-    /**
-     * Counts the probes that were answered through helpers since the start.
-     *
-     * @param nanos total time from asking the helpers to their answers
-     */
-    public record Helped(long answers, long nanos) {}
-
-    /** See {@link Helped}. */
-    public Helped helped() {
-        return prober.relayedAnswers();
     }
 
     /** The evidence for a member's present status, oldest first; empty if the member is unknown. */

@@ -7,6 +7,7 @@ import dev.grapevine.membership.Path;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message.Announce;
+import dev.grapevine.swim.Message.Announce.Kind;
 import dev.grapevine.swim.Message.Update;
 import dev.grapevine.swim.Message.Verdict;
 import dev.grapevine.wire.Fields;
@@ -22,7 +23,7 @@ final class MessageFields {
 
     private static final List<Status> STATUSES = List.of(Status.values());
     private static final List<Path> PATHS = List.of(Path.values());
-    private static final List<Announce.Kind> KINDS = List.of(Announce.Kind.values());
+    private static final List<Kind> KINDS = List.of(Kind.values());
     private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
 
     private static final Address ADDRESS = Address.loopback(1);
@@ -49,7 +50,7 @@ final class MessageFields {
             new Update.Suspect("", 0, 0, "", 0),
             new Update.Failed("", 0, 0, VERDICT, 0),
             new Update.Left("", 0, 0, "", 0),
-            new Announce(0, 0, 0, Announce.Kind.JOINED, List.of(), List.of()),
+            new Announce(0, 0, 0, Kind.JOINED, List.of(), List.of()),
             new Message.Views(MEMBER, new HyParView.Message.Join()));
 
     /** The same for the messages between nodes with partial views. */
@@ -114,20 +115,14 @@ final class MessageFields {
             case Update.Left(String name, long generation, long incarnation, String by, int hops) ->
                 new Update.Left(
                         name(name, f), generation(generation, f), incarnation(incarnation, f), name(by, f), f.u8(hops));
-            case Announce(
-                    int sequence,
-                    long from,
-                    long to,
-                    Announce.Kind kind,
-                    List<Member> members,
-                    List<Member> all) ->
+            case Announce(int sequence, long from, long to, Kind kind, List<Member> members, List<Member> others) ->
                 new Announce(
                         sequence(sequence, f),
                         f.i64(from),
                         f.i64(to),
                         f.one(kind, KINDS),
                         members(members, f, met),
-                        members(all, f, met));
+                        members(others, f, met));
             case Message.Views(Member self, HyParView.Message view) ->
                 new Message.Views(member(self, f, met), view(f.kind(view, VIEWS), f));
         };
@@ -169,6 +164,13 @@ final class MessageFields {
         return f.varint(incarnation, 0, Member.MAX_INCARNATION);
     }
 
+    /** The size of a member on the wire. */
+    static int sizeBytes(Member member) {
+        Fields measure = Fields.measure();
+        member(member, measure, UnaryOperator.identity());
+        return measure.sizeBytes();
+    }
+
     private static Member member(Member member, Fields f, UnaryOperator<Member> met) {
         Status status = f.one(member.status(), STATUSES);
         String name = name(member.name(), f);
@@ -190,16 +192,13 @@ final class MessageFields {
         return new Verdict(
                 name(verdict.judge(), f),
                 f.list(verdict.confirmers(), Verdict.MAX_CONFIRMERS, 2, "", MessageFields::name),
-                f.list(
-                        verdict.probes(),
-                        Verdict.MAX_PROBES,
-                        3,
-                        PROBE,
-                        (probe, same) -> new Verdict.Probe(
-                                f.one(probe.path(), PATHS),
-                                f.one(probe.outcome(), OUTCOMES),
-                                f.varint(probe.tookMillis(), 0, MAX_MILLIS))),
+                f.list(verdict.probes(), Verdict.MAX_PROBES, 3, PROBE, MessageFields::probe),
                 f.u8(Math.min(255, verdict.localHealth())),
                 f.varint(verdict.silentMillis(), 0, MAX_MILLIS));
+    }
+
+    private static Verdict.Probe probe(Verdict.Probe probe, Fields f) {
+        Path path = f.one(probe.path(), PATHS);
+        return new Verdict.Probe(path, f.one(probe.outcome(), OUTCOMES), f.varint(probe.tookMillis(), 0, MAX_MILLIS));
     }
 }

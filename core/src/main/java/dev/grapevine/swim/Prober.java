@@ -10,6 +10,8 @@ import dev.grapevine.membership.Outcome;
 import dev.grapevine.membership.Path;
 import dev.grapevine.membership.Status;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -96,8 +98,6 @@ final class Prober {
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
     private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
-    private long relayedAnswers; // probes answered through relays
-    private long relayedNanos; // total time from asking the relays to those answers
 
     Prober(Turn turn, Suspicions suspicions) {
         this.turn = turn;
@@ -108,10 +108,6 @@ final class Prober {
     /** Prefers relays with a short {@code detour} from now on. */
     void prefer(ToLongBiFunction<Member, Member> detour) {
         this.detour = detour;
-    }
-
-    Membership.Helped relayedAnswers() {
-        return new Membership.Helped(relayedAnswers, relayedNanos);
     }
 
     // ---- probing ----
@@ -203,19 +199,12 @@ final class Prober {
         }
         if (!usesStreamAtOnce(probe.purpose)) {
             probe.requestedNanos = turn.nowNanos;
-            int wanted = turn.settings.indirectProbes();
-            Member[] drawn = new Member[DRAWN_PER_HELPER * wanted];
-            int found = turn.table.sample(drawn, drawn.length, turn.self, probe.entry, turn.random);
-            int count = Math.min(wanted, found);
-            nearFirst(drawn, found, count, probe.target);
             probe.relays = new LinkedHashMap<>();
             probe.nacked = new HashSet<>();
-            for (int i = 0; i < count; i++) {
-                Address relay = drawn[i].address();
-                probe.relays.put(relay, drawn[i].name());
-                turn.send(
-                        relay,
-                        new Message.PingRequest(probe.sequence, probe.target.identityTag(), probe.target.address()));
+            Message request = new Message.PingRequest(sequence, probe.target.identityTag(), probe.target.address());
+            for (Member relay : helpers(probe)) {
+                probe.relays.put(relay.address(), relay.name());
+                turn.send(relay.address(), request);
             }
             probeByStream(probe, patience(probe.entry, timeout));
         }
@@ -224,23 +213,21 @@ final class Prober {
     }
 
     /**
-     * Moves the helpers with the shortest detour to the front. The first one stays random, since near helpers may share
+     * Of some random members, those with the shortest detour. The first one stays random, since near helpers may share
      * our network trouble or the target's.
      */
-    private void nearFirst(Member[] drawn, int found, int wanted, Member target) {
-        for (int place = 1; place < wanted; place++) {
-            int best = place;
-            long bestNanos = Long.MAX_VALUE; // an unknown detour counts as this long
-            for (int i = place; i < found; i++) {
-                long nanos = detour.applyAsLong(drawn[i], target);
-                if (nanos < 0 || nanos >= bestNanos) continue;
-                best = i;
-                bestNanos = nanos;
-            }
-            Member near = drawn[best];
-            drawn[best] = drawn[place];
-            drawn[place] = near;
+    private List<Member> helpers(Probe probe) {
+        int wanted = turn.settings.indirectProbes();
+        List<Member> drawn = turn.table.sample(DRAWN_PER_HELPER * wanted, turn.self, probe.entry, turn.random);
+        int count = Math.min(wanted, drawn.size());
+        // Unsigned, so that an unknown detour counts as the longest.
+        Comparator<Member> byDetour =
+                Comparator.comparing(relay -> detour.applyAsLong(relay, probe.target), Long::compareUnsigned);
+        for (int place = 1; place < count; place++) {
+            Member nearest = Collections.min(drawn.subList(place, drawn.size()), byDetour);
+            Collections.swap(drawn, place, drawn.indexOf(nearest));
         }
+        return drawn.subList(0, count);
     }
 
     private void probeByStream(Probe probe, long timeoutNanos) {
@@ -318,7 +305,7 @@ final class Prober {
      * This process lost time, so running timeouts start again. Each does so only once, or a starved process would never
      * decide.
      */
-    void paused(long lostNanos) {
+    void paused() {
         for (Probe probe : probes.values()) {
             if (probe.entry.silence != null) probe.entry.silence.paused(turn.nowNanos);
             if (!probe.restarted)
@@ -354,10 +341,6 @@ final class Prober {
             roundTrip.measured(turn.nowNanos - probe.startedNanos);
             entry.rttMicros = RoundTrip.smooth(entry.rttMicros, turn.nowNanos - probe.startedNanos);
             turn.effects.add(new Membership.Effect.Measured(entry.member, turn.nowNanos - probe.startedNanos));
-        }
-        if (path == Path.RELAY) {
-            relayedAnswers++;
-            relayedNanos += turn.nowNanos - probe.requestedNanos;
         }
         watchPaths(probe, path);
         probe.whenDone.accept(true);
@@ -397,7 +380,7 @@ final class Prober {
         if (!probe.nacked.add(from.address())) return;
         observe(probe, Path.RELAY, relay, Outcome.NACK);
         // Relays send a nack early on purpose. While some have not, the target may still answer through them.
-        if (probe.nacked.size() == probe.relays.size()) endIfHopeless(probe);
+        endIfHopeless(probe);
     }
 
     // ---- probed by others ----

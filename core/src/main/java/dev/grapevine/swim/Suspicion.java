@@ -10,11 +10,15 @@ import java.util.List;
  * single, possibly sick, accuser has to wait (Lifeguard, Dadgar et al. 2018, "LHA-Suspicion").
  */
 final class Suspicion {
-    private final long startedNanos;
+    final long startedNanos;
+    /** This node's own latest probes. */
+    final List<Observation> observations = new ArrayList<>();
+    /** Whether this node has probed the member, and nothing suggests that its process still runs. */
+    boolean gone;
+    /** Whether a storm, a pause or a lack of confirmation postponed the verdict. It then needs a final probe. */
+    boolean held;
+
     private final List<String> accusers = new ArrayList<>();
-    private final List<Observation> observations = new ArrayList<>();
-    private boolean gone; // this node's own latest probe found not even its host, or no process there
-    private boolean held;
 
     Suspicion(String accuser, long startedNanos, List<Observation> observations) {
         this.startedNanos = startedNanos;
@@ -45,24 +49,12 @@ final class Suspicion {
     final void observed(List<Observation> more) {
         if (!more.isEmpty()) gone = !found(more, Outcome.BUSY);
         observations.addAll(more);
-        if (observations.size() > Message.Verdict.MAX_PROBES)
-            observations
-                    .subList(0, observations.size() - Message.Verdict.MAX_PROBES)
-                    .clear();
-    }
-
-    /** Whether this node has probed the member, and nothing suggests that its process still runs. */
-    boolean isGone() {
-        return gone;
+        while (observations.size() > Message.Verdict.MAX_PROBES) observations.removeFirst();
     }
 
     static boolean found(List<Observation> observations, Outcome outcome) {
         for (Observation one : observations) if (one.outcome() == outcome) return true;
         return false;
-    }
-
-    List<Observation> observations() {
-        return observations;
     }
 
     String accuser() {
@@ -71,22 +63,6 @@ final class Suspicion {
 
     List<String> confirmers() {
         return accusers.subList(1, accusers.size());
-    }
-
-    long startedNanos() {
-        return startedNanos;
-    }
-
-    /**
-     * Whether the verdict was postponed by the storm brake, a pause or a lack of confirmation. It then needs a final
-     * probe.
-     */
-    boolean held() {
-        return held;
-    }
-
-    void hold() {
-        held = true;
     }
 
     /**

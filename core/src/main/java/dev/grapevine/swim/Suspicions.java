@@ -81,11 +81,8 @@ final class Suspicions {
         if (!isNew) return;
         turn.send(member.address(), turn.accusation(member)); // so that it can refute as soon as it runs
         // Other members probe at once, so that confirmations or a refutation take round trips, not probe periods.
-        Member[] jurors = new Member[turn.settings.confirmations() + 1];
-        int count = turn.table.sample(jurors, jurors.length, turn.self, entry, turn.random);
-        for (int i = 0; i < count; i++)
-            turn.send(
-                    jurors[i].address(), new Message.Accuse(member.name(), member.generation(), member.incarnation()));
+        for (Member juror : turn.table.sample(turn.settings.confirmations() + 1, turn.self, entry, turn.random))
+            turn.send(juror.address(), new Message.Accuse(member.name(), member.generation(), member.incarnation()));
     }
 
     void onSuspect(Update.Suspect claim, Route from) {
@@ -169,7 +166,7 @@ final class Suspicions {
         Suspicion suspicion = new Suspicion(accuser, turn.nowNanos, observations);
         entry.suspicion = suspicion;
         entry.learned = turn.learned(entry.learned.from(), hops);
-        if (turn.health.isStorm()) suspicion.hold();
+        if (turn.health.isStorm()) suspicion.held = true;
         arm(entry, suspicion);
         view.changed(Kind.SUSPECTED, entry, before, evidence(entry, suspicion, toldBy, hops, cause(entry, accuser)));
         turn.spread(new Update.Suspect(before.name(), before.generation(), incarnation, accuser, hops).further());
@@ -187,7 +184,11 @@ final class Suspicions {
     // ---- suspicion timeouts ----
 
     private void arm(Entry entry, Suspicion suspicion) {
-        turn.timers.set(new Timer.SuspicionEnd(entry.member.name()), Math.max(turn.nowNanos, deadline(suspicion)));
+        checkIn(entry, Math.max(0, deadline(suspicion) - turn.nowNanos));
+    }
+
+    private void checkIn(Entry entry, long nanos) {
+        turn.timers.set(new Timer.SuspicionEnd(entry.member.name()), turn.nowNanos + nanos);
     }
 
     /**
@@ -201,9 +202,9 @@ final class Suspicions {
         // Without anybody to confirm, the suspect would always get the shortest timeout.
         long min = turn.settings.minSuspicionNanos(members) * (expected == 0 ? 2 : 1);
         long soon = suspicion.deadlineNanos(expected, min, min * turn.settings.suspicionStretch());
-        return suspicion.isGone()
+        return suspicion.gone
                 ? soon
-                : Math.max(soon, suspicion.startedNanos() + BUSY_PERIODS * turn.settings.probeNanos());
+                : Math.max(soon, suspicion.startedNanos + BUSY_PERIODS * turn.settings.probeNanos());
     }
 
     void expire(String name) {
@@ -213,16 +214,15 @@ final class Suspicions {
         checkStorm(); // here too, since a node in trouble probes rarely
         long wait = turn.health.judgeInNanos();
         // A single accuser may itself be at fault, and the suspect may not know of the suspicion: probe it first.
-        if (wait > 0 || suspicion.confirmers().isEmpty() || !suspicion.isGone()) suspicion.hold();
-        if (wait > 0) turn.timers.set(new Timer.SuspicionEnd(name), turn.nowNanos + wait);
-        else if (suspicion.held()) prober.probe(entry, Prober.Purpose.VERIFY);
+        if (wait > 0 || suspicion.confirmers().isEmpty() || !suspicion.gone) suspicion.held = true;
+        if (wait > 0) checkIn(entry, wait);
+        else if (suspicion.held) prober.probe(entry, Prober.Purpose.VERIFY);
         else declareFailed(entry, suspicion, "the suspicion ran out");
     }
 
     /** Checks a postponed suspicion again after about a probe period. */
     void postpone(Entry entry) {
-        turn.timers.set(
-                new Timer.SuspicionEnd(entry.member.name()), turn.nowNanos + turn.jittered(turn.settings.probeNanos()));
+        checkIn(entry, turn.jittered(turn.settings.probeNanos()));
     }
 
     /** The final probe of a postponed suspicion got no answer. */
@@ -231,7 +231,7 @@ final class Suspicions {
         if (suspicion == null) return;
         suspicion.observed(observations);
         long wait = turn.health.judgeInNanos();
-        if (wait > 0) turn.timers.set(new Timer.SuspicionEnd(entry.member.name()), turn.nowNanos + wait);
+        if (wait > 0) checkIn(entry, wait);
         else declareFailed(entry, suspicion, "a fresh probe found nothing either");
     }
 
@@ -240,13 +240,9 @@ final class Suspicions {
      * final probe.
      */
     void paused(long lostNanos) {
-        if (turn.table.suspects() == 0) return;
-        for (int i = 0; i < turn.table.size(); i++) {
-            if (turn.table.member(i).status() != Status.SUSPECT) continue;
-            Entry entry = turn.table.entry(i);
-            Suspicion suspicion = entry.suspicion;
-            if (suspicion == null) continue;
-            suspicion.hold();
+        for (Entry entry : turn.table.entries(Status.SUSPECT)) {
+            if (entry.suspicion == null) continue;
+            entry.suspicion.held = true;
             Timer end = new Timer.SuspicionEnd(entry.member.name());
             long due = turn.timers.deadlineNanos(end);
             if (due != Long.MAX_VALUE) turn.timers.set(end, due + lostNanos);
@@ -263,7 +259,7 @@ final class Suspicions {
             if (!confirmer.equals(turn.selfName()) && confirmers.size() < Verdict.MAX_CONFIRMERS)
                 confirmers.add(confirmer);
         List<Verdict.Probe> probes = new ArrayList<>();
-        for (Observation seen : suspicion.observations())
+        for (Observation seen : suspicion.observations)
             probes.add(new Verdict.Probe(seen.path(), seen.outcome(), seen.tookNanos() / 1_000_000));
         long silentMillis =
                 entry.answeredNanos < 0 ? 0 : Math.max(1, (turn.nowNanos - entry.answeredNanos) / 1_000_000);
@@ -333,12 +329,8 @@ final class Suspicions {
         String silence = verdict.silentMillis() == 0
                 ? " without ever having heard from it"
                 : " after " + verdict.silentMillis() + " ms of silence";
-        return view.evidence(
-                        accused,
-                        verdict.judge(),
-                        from.address(),
-                        claim.hops(),
-                        verdict.judge() + " declared it failed" + silence)
+        String note = verdict.judge() + " declared it failed" + silence;
+        return view.evidence(accused, verdict.judge(), from.address(), claim.hops(), note)
                 .with(verdict.confirmers(), observations, verdict.localHealth());
     }
 
@@ -350,7 +342,7 @@ final class Suspicions {
 
     private Evidence evidence(Entry entry, Suspicion suspicion, @Nullable Address toldBy, int hops, String note) {
         return view.evidence(entry.member, suspicion.accuser(), toldBy, hops, note)
-                .with(suspicion.confirmers(), suspicion.observations(), turn.health.score());
+                .with(suspicion.confirmers(), suspicion.observations, turn.health.score());
     }
 
     // ---- failed members ----
@@ -384,16 +376,10 @@ final class Suspicions {
     void checkStorm() {
         if (!turn.health.isStorm() || countRecent() > 0) return;
         int held = 0;
-        for (int i = 0; i < turn.table.size(); i++) {
-            if (turn.table.member(i).status() != Status.SUSPECT) continue;
-            Entry entry = turn.table.entry(i);
-            Suspicion suspicion = entry.suspicion;
-            if (suspicion == null || !suspicion.held()) continue;
+        for (Entry entry : turn.table.entries(Status.SUSPECT)) {
+            if (entry.suspicion == null || !entry.suspicion.held) continue;
             held++;
-            // Spread the probes over a period.
-            turn.timers.set(
-                    new Timer.SuspicionEnd(entry.member.name()),
-                    turn.nowNanos + turn.random.nextLong(turn.settings.probeNanos()));
+            checkIn(entry, turn.random.nextLong(turn.settings.probeNanos())); // spreads the probes over a period
         }
         turn.health.stormEnded(held);
     }

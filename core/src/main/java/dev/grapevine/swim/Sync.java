@@ -128,7 +128,7 @@ final class Sync {
             Member member = turn.table.member(row);
             if (member.status() == Status.LEFT) continue;
             turn.send(to, new Message.Known(member));
-            bytes += member.sizeBytes();
+            bytes += MessageFields.sizeBytes(member);
         }
         return bytes;
     }
@@ -193,10 +193,9 @@ final class Sync {
         int budget = MAX_ROW_BYTES;
         for (int i = 0; i < turn.table.size() && budget > 0; i++) {
             Member member = turn.table.member(i);
-            if (member.status() == Status.LEFT || Arrays.binarySearch(wanted, Digests.nameTag(turn.table.hash(i))) < 0)
-                continue;
+            if (member.status() == Status.LEFT || Arrays.binarySearch(wanted, tag(i)) < 0) continue;
             turn.send(from, new Message.Known(member));
-            budget -= member.sizeBytes();
+            budget -= MessageFields.sizeBytes(member);
         }
     }
 
@@ -228,7 +227,7 @@ final class Sync {
                 if (now != null && now.suspicion == null && now.member.isLive()) prober.doubt(now, claim);
             }
             case FAILED -> {
-                if (ours == null) view.rememberGone(claim, from);
+                if (ours == null) view.rememberFailed(claim, from);
                 else if (ours.isLive()) {
                     if (ours.generation() < claim.generation()) view.learn(claim, 1, from);
                     prober.doubt(turn.table.entry(row), claim);
@@ -239,11 +238,8 @@ final class Sync {
                 }
             }
             case LEFT -> {
-                if (ours != null)
-                    view.onLeft(
-                            new Message.Update.Left(
-                                    claim.name(), claim.generation(), claim.incarnation(), claim.name(), 1),
-                            from);
+                String name = claim.name();
+                view.onLeft(new Message.Update.Left(name, claim.generation(), claim.incarnation(), name, 1), from);
             }
         }
     }

@@ -130,12 +130,11 @@ final class Turn {
         if (queue.isEmpty()) return;
         gossipedBeforeNanos = gossipedNanos;
         gossipedNanos = nowNanos;
-        Member[] targets = new Member[settings.gossipFanout()];
-        int count = table.sample(targets, targets.length, self, null, random);
         // A burst of news (a storm of joins, a healed partition) may need several packets per round.
         int packets = Math.min(MAX_PACKETS, 1 + queue.size() / UPDATES_PER_PACKET);
-        for (int i = 0; i < count; i++) effects.add(new Effect.Gossip(targets[i].address(), packets));
-        if (count > 0 || !queue.isEmpty()) timers.set(new Timer.GossipDue(), nowNanos + settings.gossipNanos());
+        for (Member target : table.sample(settings.gossipFanout(), self, null, random))
+            effects.add(new Effect.Gossip(target.address(), packets));
+        timers.set(new Timer.GossipDue(), nowNanos + settings.gossipNanos());
     }
 
     /** A random time between half and one and a half of {@code nanos}, so that nodes do not fall into step. */

@@ -7,9 +7,10 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Message.Update;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -143,14 +144,14 @@ final class View {
                 && !holder.address().equals(claim.address())) turn.send(from, new Message.Known(holder));
     }
 
-    /** Adds a member that had failed or left before this node knew of it, without an event. */
-    void rememberGone(Member claim, Route from) {
+    /** Adds a member that had failed before this node knew of it, without an event. */
+    void rememberFailed(Member claim, Route from) {
         // At the limit, keep the ones already known. Replacing each other would never end.
         if (turn.table.failed() >= MAX_FAILED || hasDeparted(claim, from)) return;
         int row = turn.table.add(claim, turn.learned(from.address(), 1));
         version++;
         turn.changedNanos = turn.nowNanos;
-        if (claim.status() == Status.FAILED) failed(turn.table.entry(row));
+        failed(turn.table.entry(row));
     }
 
     void onLeft(Update.Left left, Route from) {
@@ -246,7 +247,8 @@ final class View {
         probeLater(entry);
         turn.timers.set(new Timer.Forget(name), turn.nowNanos + turn.settings.forgetFailedNanos());
         while (turn.table.failed() > MAX_FAILED) {
-            Entry oldest = longestFailed();
+            Entry oldest =
+                    Collections.min(turn.table.entries(Status.FAILED), Comparator.comparingLong(Entry::sinceNanos));
             drop(oldest, "more than " + MAX_FAILED + " members have failed");
         }
     }
@@ -264,16 +266,6 @@ final class View {
                 turn.nowNanos + turn.jittered(cluster * Math.max(1, turn.table.live())));
     }
 
-    private Entry longestFailed() {
-        Entry oldest = turn.self;
-        for (int i = 0; i < turn.table.size(); i++) {
-            if (turn.table.member(i).status() != Status.FAILED) continue;
-            Entry entry = turn.table.entry(i);
-            if (oldest == turn.self || entry.sinceNanos() < oldest.sinceNanos()) oldest = entry;
-        }
-        return oldest;
-    }
-
     // ---- forgetting ----
 
     /**
@@ -283,13 +275,9 @@ final class View {
     void forgetDue(String name) {
         Entry entry = turn.table.entry(name);
         if (entry == null || entry.member.isLive()) return;
+        long seconds = (turn.nowNanos - entry.sinceNanos()) / 1_000_000_000;
         if (entry.member.status() == Status.LEFT) drop(entry, "it left long ago");
-        else
-            remove(
-                    entry,
-                    "it failed "
-                            + Duration.ofNanos(turn.nowNanos - entry.sinceNanos())
-                                    .toSeconds() + " s ago");
+        else remove(entry, "it failed " + seconds + " s ago");
     }
 
     /** An operator removes a failed member: every node then lists it as left. */

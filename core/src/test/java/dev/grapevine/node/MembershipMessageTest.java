@@ -45,11 +45,6 @@ class MembershipMessageTest {
             1,
             255);
 
-    @Test
-    void aMemberKnowsItsSizeOnTheWire() {
-        assertThat(FULL.sizeBytes()).isEqualTo(new Message.Known(FULL).sizeBytes());
-    }
-
     static List<Message> messages() {
         return List.of(
                 new Message.Ping(0, 0, 0),

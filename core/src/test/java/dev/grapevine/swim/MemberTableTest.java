@@ -50,7 +50,7 @@ class MemberTableTest {
         assertThat(table.size()).isEqualTo(model.size());
         assertThat(table.live())
                 .isEqualTo((int) model.values().stream().filter(Member::isLive).count());
-        assertThat(table.suspects()).isEqualTo(count(model, Status.SUSPECT));
+        assertThat(table.entries(Status.SUSPECT)).hasSize(count(model, Status.SUSPECT));
         assertThat(table.failed()).isEqualTo(count(model, Status.FAILED));
         int digest = 0;
         for (Member member : model.values()) if (member.status() != Status.LEFT) digest ^= member.versionHash();
@@ -96,15 +96,9 @@ class MemberTableTest {
         int runs = 6_000;
         int expected = Math.min(wanted, 58);
         for (int run = 0; run < runs; run++) {
-            Member[] drawn = new Member[wanted];
-            int count = table.sample(drawn, wanted, entries.get(0), entries.get(1), random);
-            assertThat(count).isEqualTo(expected);
-            Set<Member> distinct = new HashSet<>();
-            for (int i = 0; i < count; i++) {
-                distinct.add(drawn[i]);
-                hits[table.row(drawn[i].name())]++;
-            }
-            assertThat(distinct).hasSize(count);
+            List<Member> drawn = table.sample(wanted, entries.get(0), entries.get(1), random);
+            assertThat(drawn).hasSize(expected).doesNotHaveDuplicates();
+            for (Member member : drawn) hits[table.row(member.name())]++;
         }
         assertThat(hits[0]).isZero();
         assertThat(hits[1]).isZero();

@@ -139,6 +139,14 @@ class MemberTest {
     }
 
     @Test
+    void theSizeOfAMemberIsThatOnTheWire() {
+        Member member = named("näme").with(Tags.of(Map.of("role", "db")), Member.MAX_INCARNATION);
+        Fields out = Fields.growing();
+        new Message.Known(member).pass(out);
+        assertThat(MessageFields.sizeBytes(member)).isEqualTo(out.position());
+    }
+
+    @Test
     void tagsComeBackInOrderAndOnlyOneEncodingIsGood() {
         Map<String, String> map = new HashMap<>();
         for (int i = 0; i < 30; i++) map.put("k" + i, "wert-ß" + i);

@@ -54,8 +54,8 @@ class SuspicionTest {
                 .mapToObj(i -> new Observation("a", Path.DATAGRAM, "", Outcome.TIMEOUT, i, 1))
                 .toList();
         Suspicion suspicion = new Suspicion("a", 0, many);
-        assertThat(suspicion.observations()).isEqualTo(many.subList(12, 18));
+        assertThat(suspicion.observations).isEqualTo(many.subList(12, 18));
         suspicion.observed(many.subList(0, 1));
-        assertThat(suspicion.observations()).hasSize(Message.Verdict.MAX_PROBES).endsWith(many.getFirst());
+        assertThat(suspicion.observations).hasSize(Message.Verdict.MAX_PROBES).endsWith(many.getFirst());
     }
 }
