@@ -106,9 +106,9 @@ public record Service(
     }
 
     /**
-     * The same, but listed for only this time after its node has failed. It comes back if the node returns. Each member
-     * counts from when it sees the failure, so one that starts later lists the service as critical for this time again.
-     * A member that is alone keeps it.
+     * The same, but listed for only this time after its node has failed. It comes back if the node returns. A member that
+     * starts later asks the others when the node failed, and lists the service until one has answered. A member that is
+     * alone keeps it.
      */
     public Service expiry(Duration expiry) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);

@@ -2,7 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.Service.Health;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent;
 import java.nio.charset.StandardCharsets;
@@ -54,13 +54,10 @@ public final class Services {
     /** How long the services of an earlier process stay if this one does not register them. */
     private static final long EARLIER_NANOS = 60_000_000_000L;
 
-    private static final long LOOK_NANOS = 60_000_000_000L; // longest time between two looks at a service that expires
-
     private static final String PREFIX = "service/";
 
     private final Grapevine node;
-    private final Driver driver;
-    private final Map<String, Long> failedNanos = new HashMap<>(); // since when a member has failed; guarded by this
+    private final Expiries expiries;
     private final Set<String> registered = new HashSet<>(); // ids, by this process; guarded by itself
     private final CopyOnWriteArrayList<Consumer<? super String>> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
@@ -71,13 +68,14 @@ public final class Services {
 
     Services(Grapevine node, Driver driver) {
         this.node = node;
-        this.driver = driver;
+        this.expiries = new Expiries(node, driver, this);
         node.facts().listen(PREFIX, change -> refresh(change.owner(), change.key()));
-        node.onMember(change -> memberChanged(change.member()));
+        node.onMember(this::memberChanged);
         node.listen(event -> {
             if (event instanceof RuntimeEvent.EventsLost) readAll();
         });
         readAll();
+        expiries.answerOthers();
     }
 
     /** Reads everything anew: at first, and after a slow listener has made this node drop events. */
@@ -86,23 +84,18 @@ public final class Services {
         Set<String> owners = new TreeSet<>();
         for (Member member : all) owners.add(member.name());
         synchronized (this) {
-            failedNanos.keySet().retainAll(owners);
             owners.addAll(byOwner.keySet());
         }
-        all.forEach(this::noteFailure);
+        expiries.keepOnly(all);
         owners.forEach(this::refreshAll);
         changed(names());
     }
 
     /** The services of an earlier process, which the disk has kept, end soon unless this process registers them too. */
     static void withdrawEarlierSoon(Grapevine node, Driver driver) {
-        after(EARLIER_NANOS, driver, () -> node.services().withdrawEarlier());
-    }
-
-    private static void after(long nanos, Driver driver, Runnable task) {
         driver.<Void>promise()
-                .completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS)
-                .thenRunAsync(task, driver.work());
+                .completeOnTimeout(null, EARLIER_NANOS, TimeUnit.NANOSECONDS)
+                .thenRunAsync(() -> node.services().withdrawEarlier(), driver.work());
     }
 
     /**
@@ -192,33 +185,14 @@ public final class Services {
                 .toList();
     }
 
-    private void memberChanged(Member member) {
-        if (noteFailure(member)) refreshAll(member.name());
-        changed(new HashSet<>(namesOf(member.name())));
+    private void memberChanged(MemberChanged change) {
+        String name = change.member().name();
+        if (expiries.note(change)) refreshAll(name);
+        changed(new HashSet<>(namesOf(name)));
     }
 
-    /** Returns whether a failure has begun or ended. */
-    private synchronized boolean noteFailure(Member member) {
-        return member.status() == Status.FAILED
-                ? failedNanos.putIfAbsent(member.name(), driver.nowNanos()) == null
-                : failedNanos.remove(member.name()) != null;
-    }
-
-    /** Plans another look if the service may expire later. Nothing expires at a lone node, which may be cut off itself. */
-    private boolean hasExpired(String owner, Service service) {
-        Long since = failedNanos.get(owner);
-        if (since == null || service.expiry().isZero()) return false;
-        long left = TimeUnit.NANOSECONDS.convert(service.expiry()) - (driver.nowNanos() - since);
-        if (left <= 0 && node.liveMembers() > 1) return true;
-        if (!node.isClosed())
-            after(
-                    left > 0 ? Math.min(left, LOOK_NANOS) : LOOK_NANOS,
-                    driver,
-                    () -> refresh(owner, PREFIX + service.id()));
-        return false;
-    }
-
-    private void refreshAll(String owner) {
+    /** Reads all services of a member again. */
+    void refreshAll(String owner) {
         Set<String> keys = new TreeSet<>(node.facts().of(owner).keySet());
         for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
         for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
@@ -232,7 +206,8 @@ public final class Services {
             Service now = node.facts()
                     .get(owner, key)
                     .map(bytes -> ServiceText.parse(id, new String(bytes, StandardCharsets.UTF_8)))
-                    .filter(service -> !hasExpired(owner, service))
+                    .filter(service ->
+                            service.expiry().isZero() || !expiries.isOver(service.expiry(), owner, member(owner)))
                     .orElse(null);
             SortedMap<String, Service> services = byOwner.computeIfAbsent(owner, none -> new TreeMap<>());
             Service before = now == null ? services.remove(id) : services.put(id, now);

@@ -1,11 +1,13 @@
 package dev.grapevine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
+import dev.grapevine.Services;
 import dev.grapevine.Services.Instance;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +42,63 @@ class ServicesTest {
         cut.heal();
         cluster.runFor(Duration.ofSeconds(60));
         assertThat(healthy(cluster.node(0), "brief-3")).hasSize(1);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 10)
+    void aMemberThatStartsLaterCountsFromTheFailureToo(SimulatedCluster cluster) {
+        for (Grapevine node : cluster.nodes()) node.services().names();
+        cluster.node(2).services().register(Service.named("brief").expiry(Duration.ofSeconds(60)));
+        cluster.node(2).services().register(Service.named("longer").expiry(Duration.ofSeconds(200)));
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.crash(2);
+        cluster.runFor(Duration.ofSeconds(120));
+        Services atOnce = cluster.add().services();
+        Grapevine joined = cluster.add();
+        cluster.runFor(Duration.ofSeconds(10));
+        Services later = joined.services();
+        cluster.runFor(Duration.ofSeconds(5));
+        for (Services each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        cluster.runFor(Duration.ofSeconds(60));
+        for (Services each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        cluster.runFor(Duration.ofSeconds(20));
+        for (Services each : List.of(atOnce, later)) assertThat(each.names()).isEmpty();
+    }
+
+    @Test
+    void aFailedMemberCostsTheSameWithManyServicesAndAfterManyFailures() {
+        assertThat(stepsOfTenMinutes(200, 3)).isCloseTo(stepsOfTenMinutes(1, 1), withinPercentage(10));
+    }
+
+    /** The work of a cluster while the services of a failed member wait for their expiry. */
+    private static long stepsOfTenMinutes(int services, int failures) {
+        try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
+            cluster.awaitJoined();
+            Services watcher = cluster.node(0).services();
+            for (int i = 0; i < services; i++)
+                cluster.node(2).services().register(Service.named("s" + i).expiry(Duration.ofHours(1)));
+            cluster.eventually(
+                    "all are known",
+                    Duration.ofMinutes(1),
+                    () -> watcher.names().size() == services);
+            for (int i = 1; i < failures; i++) {
+                cluster.pause(2);
+                cluster.eventually(
+                        "it fails",
+                        Duration.ofMinutes(1),
+                        () -> healthy(cluster.node(0), "s0").isEmpty());
+                cluster.resume(2);
+                cluster.eventually(
+                        "it returns",
+                        Duration.ofMinutes(1),
+                        () -> !healthy(cluster.node(0), "s0").isEmpty());
+            }
+            cluster.crash(2);
+            cluster.runFor(Duration.ofMinutes(2));
+            long before = cluster.simulation().events();
+            cluster.runFor(Duration.ofMinutes(10));
+            assertThat(watcher.names()).hasSize(services);
+            return cluster.simulation().events() - before;
+        }
     }
 
     /** Facts belong to the member and outlive its process. Services belong to the process. */
