@@ -46,7 +46,7 @@ public record Place(
     }
 
     /** The coordinate in the payload of an ack; null if there is no valid one. */
-    static @Nullable Coordinate read(@Nullable Bytes payload) {
+    public static @Nullable Coordinate read(@Nullable Bytes payload) {
         if (payload == null || payload.size() == 0 || payload.at(0) != VERSION) return null;
         try {
             return Records.read(Place.class, new MsgPackReader(payload.from(1))).coordinate();

@@ -2,6 +2,11 @@ package dev.grapevine.agent.discovery;
 
 import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.web.Certificate;
+import dev.grapevine.agent.web.Dashboard;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.HttpGate;
+import dev.grapevine.agent.web.Refusal;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,9 +56,7 @@ final class Agent implements AutoCloseable {
         InetSocketAddress http = address(settings, "http.address", 8500);
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.text("http.token");
-        if (http != null && !http.getAddress().isLoopbackAddress() && token.isEmpty() && !settings.flag("http.open"))
-            throw new IllegalArgumentException("others can reach " + settings.text("http.address")
-                    + ": set http.token, or http.open = true if everybody there may use this agent");
+        if (http != null) HttpGate.checkGuarded(http, token, settings.flag("http.open"));
         Agent agent = new Agent(node(settings));
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token);
@@ -135,7 +138,7 @@ final class Agent implements AutoCloseable {
                             httpAddress,
                             tls,
                             new HttpGate(token, names),
-                            events,
+                            events.stream,
                             new ConsulApi(catalog, local, token != null),
                             new KeyValues(catalog),
                             new Metrics(node),

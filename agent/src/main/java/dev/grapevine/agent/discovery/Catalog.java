@@ -1,12 +1,15 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.Services.Instance;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Isolated;

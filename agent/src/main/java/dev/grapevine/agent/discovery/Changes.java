@@ -1,5 +1,7 @@
 package dev.grapevine.agent.discovery;
 
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,6 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
@@ -8,6 +8,10 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.Services.Instance;
 import dev.grapevine.agent.Version;
 import dev.grapevine.agent.discovery.Registration.CheckSpec;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;

@@ -1,9 +1,10 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.Call;
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.web.Json;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicEvent.Delivered;

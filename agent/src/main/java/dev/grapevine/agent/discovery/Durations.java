@@ -1,6 +1,7 @@
 package dev.grapevine.agent.discovery;
 
 import dev.grapevine.agent.serf.GoDuration;
+import dev.grapevine.agent.web.Refusal;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,54 +1,48 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.EventStream;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.Json;
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
 import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.Rejoined;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What happens in the cluster: members that come, go and fail, and events that clients fire. A browser or {@code curl}
- * can follow them live, as server-sent events.
- */
+/** What happens in the cluster: members that come, go and fail, services that change, and events that clients fire. */
 final class Events implements HttpApi.Part {
-    static final List<String> PATH = List.of("v1", "events");
     private static final String LIST = "/events";
     private static final int KEPT = 256;
     private static final int MOST_BYTES = 8_192; // of an event, since every agent keeps the last ones
-    private static final int MOST_WATCHERS = 100;
-    private static final int MOST_WAITING = 1_000; // for one watcher that reads slowly
 
     private record Fired(
             @Nullable String id,
             @Nullable String name,
             @Nullable String payload) {}
 
+    final EventStream stream = new EventStream();
+
     private final Catalog catalog;
     private final Topic topic;
     private final ArrayDeque<Map<String, Object>> fired = new ArrayDeque<>(); // guarded by itself
-    private final CopyOnWriteArrayList<ArrayBlockingQueue<String>> watchers = new CopyOnWriteArrayList<>();
     private long clock; // guarded by fired
-    private final TreeMap<Long, String> recent = new TreeMap<>(); // events as they are sent; guarded by itself
 
     Events(Catalog catalog) {
         this.catalog = catalog;
@@ -57,23 +51,27 @@ final class Events implements HttpApi.Part {
         topic.subscribe(message -> heard(message.bytes()));
         node.onMember(this::changed);
         node.listen(event -> {
-            if (event instanceof Isolated || event instanceof Rejoined)
-                publish("state", object("at", Instant.now().toString()));
+            if (event instanceof Isolated) now("state", "isolated", node.name(), "nobody answers this agent");
+            if (event instanceof Rejoined again) now("state", "rejoined", node.name(), again.from() + " answers again");
         });
-        node.services()
-                .listen(service -> publish(
-                        "service", object("name", service, "at", Instant.now().toString())));
+        node.services().listen(service -> now("service", "changed", service, "other instances, or another health"));
+    }
+
+    private void now(String type, String kind, String subject, String sentence) {
+        stream.publish(type, new Happened(Instant.now().toString(), kind, subject, sentence, List.of()));
     }
 
     private void changed(MemberChanged change) {
-        publish(
+        String why = change.evidence().describe(); // time and status, a colon, the verdict, and what is behind it
+        List<String> parts = List.of(why.substring(why.indexOf(": ") + 2).split("; "));
+        stream.publish(
                 "member",
-                object(
-                        "member", change.member().name(),
-                        "kind", change.kind().name().toLowerCase(Locale.ROOT),
-                        "address", change.member().address().toString(),
-                        "why", change.evidence().describe(),
-                        "at", Instant.now().toString()));
+                new Happened(
+                        change.evidence().at().toString(),
+                        change.kind().name().toLowerCase(Locale.ROOT),
+                        change.member().name(),
+                        parts.getFirst(),
+                        parts.subList(1, parts.size())));
     }
 
     private void heard(byte[] bytes) {
@@ -102,56 +100,14 @@ final class Events implements HttpApi.Part {
             if (fired.size() > KEPT) fired.remove();
         }
         catalog.changes.changed(LIST);
-        Map<String, Object> live = new LinkedHashMap<>(shown);
-        live.put("at", Instant.now().toString());
-        publish("event", live);
-    }
-
-    private void publish(String kind, Map<String, Object> event) {
-        String text = "event: " + kind + "\ndata: " + Json.MAPPER.writeValueAsString(event) + "\n";
-        synchronized (recent) {
-            long id = recent.isEmpty()
-                    ? System.currentTimeMillis()
-                    : recent.lastKey() + 1; // above those before a restart
-            recent.put(id, "id: " + id + "\n" + text + "\n");
-            if (recent.size() > KEPT) recent.pollFirstEntry();
-            for (ArrayBlockingQueue<String> each : watchers)
-                if (!each.offer(recent.lastEntry().getValue())) watchers.remove(each);
-        }
-    }
-
-    /** Begins with the last events; for a client that comes again, with those that it has missed. */
-    private ArrayBlockingQueue<String> watch(HttpExchange exchange) {
-        String last = exchange.getRequestHeaders().getFirst("Last-Event-ID");
-        synchronized (recent) {
-            if (watchers.size() >= MOST_WATCHERS) throw new Refusal(429, "too many programs watch this agent");
-            ArrayBlockingQueue<String> queue = new ArrayBlockingQueue<>(MOST_WAITING);
-            queue.addAll(recent.tailMap(last != null && last.matches("[0-9]{1,18}") ? Long.parseLong(last) : 0, false)
-                    .values());
-            watchers.add(queue);
-            return queue;
-        }
-    }
-
-    /** Sends the last events and each new one to the client until it goes away, or reads too slowly. */
-    void stream(HttpExchange exchange) throws IOException {
-        ArrayBlockingQueue<String> queue = watch(exchange);
-        try (OutputStream out = exchange.getResponseBody()) {
-            exchange.getResponseHeaders().set("Content-Type", "text/event-stream");
-            exchange.getResponseHeaders().set("Cache-Control", "no-store");
-            exchange.sendResponseHeaders(200, 0);
-            out.write(": the events of this cluster\n\n".getBytes(StandardCharsets.UTF_8));
-            out.flush();
-            while (watchers.contains(queue)) {
-                String next = queue.poll(15, TimeUnit.SECONDS);
-                out.write((next == null ? ":\n\n" : next).getBytes(StandardCharsets.UTF_8));
-                out.flush();
-            }
-        } catch (InterruptedException stop) {
-            Thread.currentThread().interrupt();
-        } finally {
-            watchers.remove(queue);
-        }
+        String payload = event.payload();
+        stream.publish(
+                "event",
+                Happened.userEvent(
+                        Instant.now().toString(),
+                        String.valueOf(event.name()),
+                        payload == null ? "" : new String(Base64.getDecoder().decode(payload), StandardCharsets.UTF_8),
+                        "its ID is " + event.id()));
     }
 
     /** Consul's events. */

@@ -2,6 +2,7 @@ package dev.grapevine.agent.discovery;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import dev.grapevine.agent.web.Refusal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,8 +1,12 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.LatestMap;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

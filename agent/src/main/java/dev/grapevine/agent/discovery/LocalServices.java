@@ -6,6 +6,8 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.Services;
 import dev.grapevine.Update;
 import dev.grapevine.agent.discovery.Registration.CheckSpec;
+import dev.grapevine.agent.web.Json;
+import dev.grapevine.agent.web.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,11 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.Request;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

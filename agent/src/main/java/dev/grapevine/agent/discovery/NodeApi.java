@@ -1,21 +1,27 @@
 package dev.grapevine.agent.discovery;
 
-import static dev.grapevine.agent.discovery.Json.object;
+import static dev.grapevine.agent.web.Json.object;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
+import dev.grapevine.agent.web.Answer;
+import dev.grapevine.agent.web.HttpApi;
+import dev.grapevine.agent.web.Json;
+import dev.grapevine.agent.web.Refusal;
+import dev.grapevine.agent.web.Request;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.type.TypeReference;
@@ -27,7 +33,7 @@ final class NodeApi implements HttpApi.Part {
     private final Deliveries deliveries;
 
     private static final String VIEW = "grapevine/view"; // the members that an agent doubts
-    private static final TypeReference<Map<String, String>> DOUBTS = new TypeReference<>() {};
+    private static final int AT_ONCE = 16; // questions for coordinates
 
     NodeApi(Catalog catalog) {
         this.catalog = catalog;
@@ -41,16 +47,13 @@ final class NodeApi implements HttpApi.Part {
         List<String> path = request.path;
         if (path.size() < 2 || !path.getFirst().equals("v1")) return null;
         return switch (path.get(1)) {
-            case "members" ->
-                catalog.held(
-                        request,
-                        Catalog.NODES,
-                        () -> Answer.json(node.members().stream()
-                                .map(each -> member(each, request.has("rtt")))
-                                .toList()));
+            case "members" -> catalog.held(request, Catalog.NODES, () -> Answer.json(members(request.has("rtt"))));
             case "state" -> {
                 Duration silent = catalog.cutOff();
                 yield Answer.json(object(
+                        "system", "Grapevine",
+                        "asked", node.name(),
+                        "remarks", List.of(),
                         "ready", catalog.isReady(),
                         "cutOffSince",
                                 silent == null
@@ -94,8 +97,24 @@ final class NodeApi implements HttpApi.Part {
         };
     }
 
-    private Map<String, Object> member(Member member, boolean rtt) {
-        Map<String, Object> shown = object(
+    private List<Map<String, Object>> members(boolean rtt) {
+        List<Map<String, Object>> shown = new ArrayList<>();
+        List<CompletableFuture<?>> asked = new ArrayList<>();
+        for (Member member : node.members()) {
+            Map<String, Object> one = member(member);
+            shown.add(one);
+            if (!rtt) continue;
+            // Each estimate takes a round trip, so several are under way at once.
+            if (asked.size() >= AT_ONCE) asked.get(asked.size() - AT_ONCE).join();
+            asked.add(node.rtt(node.name(), member.name())
+                    .handle((time, unknown) -> one.put("rttMillis", time == null ? null : time.toNanos() / 1e6)));
+        }
+        asked.forEach(CompletableFuture::join);
+        return shown;
+    }
+
+    private Map<String, Object> member(Member member) {
+        return object(
                 "name", member.name(),
                 "status", word(member),
                 "address", member.address().toString(),
@@ -105,15 +124,6 @@ final class NodeApi implements HttpApi.Part {
                                 .map(Service::name)
                                 .distinct()
                                 .toList());
-        if (rtt) {
-            Duration time = member.name().equals(node.name())
-                    ? Duration.ZERO
-                    : node.rtt(node.name(), member.name())
-                            .exceptionally(unknown -> Duration.ofDays(1))
-                            .join();
-            shown.put("rttMillis", time.toDays() > 0 ? null : time.toNanos() / 1e6);
-        }
-        return shown;
     }
 
     private static String word(Member member) {
@@ -142,20 +152,14 @@ final class NodeApi implements HttpApi.Part {
         return doubts;
     }
 
-    private record View(String member, Map<String, String> doubts) {}
-
-    /** What the agents believe. Those that agree share an entry. */
-    private List<Map<String, Object>> views() {
-        Map<Map<String, String>, List<String>> views = new LinkedHashMap<>();
-        for (View each : Agents.ask(
+    /** What the agents believe. */
+    private List<View> views() {
+        TypeReference<Map<String, String>> doubts = new TypeReference<>() {};
+        return View.merged(Agents.ask(
                 node,
                 VIEW,
                 new byte[0],
-                (answer, at) -> new View(answer.member(), Json.MAPPER.readValue(answer.bytes(), DOUBTS))))
-            views.computeIfAbsent(each.doubts(), none -> new ArrayList<>()).add(each.member());
-        return views.entrySet().stream()
-                .map(each -> object("members", each.getValue(), "doubts", each.getKey()))
-                .toList();
+                (answer, at) -> View.of(answer.member(), Json.MAPPER.readValue(answer.bytes(), doubts))));
     }
 
     private Answer why(String name) {

@@ -2,6 +2,8 @@ package dev.grapevine.agent.discovery;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Service;
+import dev.grapevine.agent.web.Json;
+import dev.grapevine.agent.web.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -193,6 +193,18 @@ public class Output {
      * @return the command's exit code
      */
     public int show(Object result, Page page, boolean good) throws IOException {
+        print(result, page);
+        if (report != null) writeReport(page.html());
+        return good ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    /** Writes the page that the user requested; see {@link #isReported}. */
+    public void writeReport(String html) throws IOException {
+        Files.writeString(Objects.requireNonNull(report), html);
+    }
+
+    /** Prints a result as a JSON document, or its page as text. */
+    public void print(Object result, Page page) {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         if (json)
             out.println(JsonMapper.builder()
@@ -201,8 +213,6 @@ public class Output {
                     .writeValueAsString(result));
         else out.print(colored(page.text()));
         out.flush();
-        if (report != null) Files.writeString(report, page.html());
-        return good ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private synchronized Screen screen() {

@@ -337,7 +337,8 @@ public final class Page {
         return drawing;
     }
 
-    private static String resource(String name) {
+    /** A text among the resources, by its full name or from this package. */
+    public static String resource(String name) {
         try (InputStream in = Page.class.getResourceAsStream(name)) {
             if (in == null) throw new IllegalStateException("the program lacks " + name);
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);

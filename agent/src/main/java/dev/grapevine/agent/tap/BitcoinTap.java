@@ -1,13 +1,14 @@
 package dev.grapevine.agent.tap;
 
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
+import dev.grapevine.agent.web.Happened;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
 import dev.grapevine.bitcoin.BitcoinSettings;
 import dev.grapevine.bitcoin.Spread;
 import dev.grapevine.bitcoin.node.BitcoinNode;
+import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.PeerAddress;
 import dev.grapevine.core.Address;
@@ -19,10 +20,12 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Listens to nodes of a Bitcoin network. It relays and requests nothing but addresses. Either it stays with a few nodes and
@@ -43,6 +46,14 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
         String reason = "";
         long openedNanos;
         Map<String, String> tags = new LinkedHashMap<>();
+
+        @Nullable
+        Double rttMillis;
+
+        void describe(BitcoinPeer peer) {
+            tags = tags(peer);
+            if (peer.latencyNanos() >= 0) rttMillis = peer.latencyNanos() / 1e6;
+        }
     }
 
     private final Address first;
@@ -51,6 +62,9 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
     private final Map<Address, Node> nodes = new TreeMap<>(); // guarded by itself
     private final ArrayDeque<Address> unvisited = new ArrayDeque<>(); // guarded by nodes
     private final ArrayDeque<Happened> troubles = new ArrayDeque<>(); // guarded by nodes
+    // The node computes times anew from its clock. An event keeps its first one, or it would seem new; guarded by
+    // nodes.
+    private final Map<Hash, Long> firstMillis = new HashMap<>();
     private final Thread dialler;
     private final long startNanos = System.nanoTime();
     private int elsewhere; // addresses outside of IP; guarded by nodes
@@ -116,7 +130,7 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
                     Node node = nodes.get(peer.address());
                     if (node == null) return;
                     node.status = "alive";
-                    node.tags = tags(peer);
+                    node.describe(peer);
                 }
                 case BitcoinEvent.Unreachable(Address address, String reason) -> fail(address, reason);
                 case BitcoinEvent.PeerDisconnected(BitcoinPeer peer, String reason) -> {
@@ -174,7 +188,6 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
         tags.put("protocol", String.valueOf(peer.protocol()));
         tags.put("services", String.valueOf(peer.services()));
         tags.put("height", String.valueOf(peer.height()));
-        if (peer.latencyNanos() >= 0) tags.put("roundTripMillis", String.valueOf(peer.latencyNanos() / 1_000_000));
         if (peer.announced() > 0) {
             tags.put("announced", String.valueOf(peer.announced()));
             tags.put("first", String.valueOf(peer.first()));
@@ -201,30 +214,33 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
                 throw new IOException(first + " does not answer" + (asked.reason.isEmpty() ? "" : ": " + asked.reason));
             for (BitcoinPeer each : peers) {
                 Node node = nodes.get(each.address());
-                if (node != null) node.tags = tags(each);
+                if (node != null) node.describe(each);
             }
             List<Seen> members = nodes.entrySet().stream()
                     .map(each -> new Seen(
                             each.getKey().toString(),
                             each.getKey().toString(),
                             each.getValue().status,
-                            each.getValue().tags))
+                            each.getValue().tags,
+                            each.getValue().rttMillis))
                     .toList();
             List<Happened> events = new ArrayList<>(troubles);
+            firstMillis.keySet().retainAll(spreads.stream().map(Spread::id).toList());
             for (Spread each : spreads) events.add(happened(each, peers.size()));
             events.sort(Comparator.comparing(Happened::time));
             return new ClusterView("Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
         }
     }
 
-    private static Happened happened(Spread spread, int links) {
+    private Happened happened(Spread spread, int links) {
         Spread.Heard origin = spread.heard().getFirst();
         List<String> evidence = new ArrayList<>();
         for (Spread.Heard each : spread.heard())
             evidence.add(each.peer() + " announced it by " + form(each.form()) + " after "
                     + each.afterNanos() / 1_000_000 + " ms");
         return new Happened(
-                Instant.ofEpochMilli(spread.firstMillis()).toString(),
+                Instant.ofEpochMilli(firstMillis.computeIfAbsent(spread.id(), none -> spread.firstMillis()))
+                        .toString(),
                 spread.isBlock() ? "block" : "transaction",
                 spread.id().toString(),
                 origin.peer() + " had it first; " + spread.heard().size() + " of " + links + " nodes have announced it",

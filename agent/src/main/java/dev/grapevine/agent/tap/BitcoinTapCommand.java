@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "  grapevine tap bitcoin 10.0.0.5            news as it arrives, until Ctrl-C",
             "  grapevine tap bitcoin 10.0.0.5 --map      visit every node that others name, five a second",
+            "  grapevine tap bitcoin 10.0.0.5 --http 127.0.0.1:8501",
             "  grapevine tap bitcoin 127.0.0.1 --network regtest --once --json"
         })
 public final class BitcoinTapCommand implements Callable<Integer> {

@@ -1,8 +1,8 @@
 package dev.grapevine.agent.tap;
 
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Evidence;
@@ -158,10 +158,11 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         List<View> views = new ArrayList<>();
         for (Picture.View each : picture.views()) {
             Trouble trouble = each.trouble();
-            views.add(new View(
-                    each.node().toString(),
-                    trouble == null ? doubts(each, picture.endpoints()) : Map.of(),
-                    trouble == null ? "" : trouble.sentence()));
+            String node = each.node().toString();
+            views.add(
+                    trouble == null
+                            ? View.of(node, doubts(each, picture.endpoints()))
+                            : View.silent(node, trouble.sentence()));
         }
         return new ClusterView("Cassandra", asked, members, views, remarks(picture), events);
     }

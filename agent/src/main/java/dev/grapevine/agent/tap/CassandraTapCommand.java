@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
+            "  grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
             "  grapevine tap cassandra 10.0.0.5 --cluster prod --listen 10.0.0.9:7099 --once --json"
         })
 public final class CassandraTapCommand implements Callable<Integer> {

@@ -1,9 +1,9 @@
 package dev.grapevine.agent.tap;
 
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
 import dev.grapevine.agent.tap.RedisTap.Line;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisMember;
@@ -146,7 +146,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
         }
         seen.sort(Comparator.comparing(Seen::name));
         List<View> views = new ArrayList<>();
-        doubts.forEach((name, all) -> views.add(new View(name, all, "")));
+        doubts.forEach((name, all) -> views.add(View.of(name, all)));
         synchronized (events) {
             return new ClusterView("Redis", first.toString(), seen, views, node.remarks(), List.copyOf(events));
         }

@@ -1,7 +1,7 @@
 package dev.grapevine.agent.tap;
 
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.redis.RedisSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -98,15 +98,15 @@ final class RedisTap {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Map<String, Future<List<Line>>> asked = new TreeMap<>();
             names.forEach((id, name) -> {
-                if (name.equals(id)) views.add(new View(name, Map.of(), "nobody knows its address"));
+                if (name.equals(id)) views.add(View.silent(name, "nobody knows its address"));
                 else asked.put(name, threads.submit(() -> ask(HostAndPort.from(name))));
             });
             for (Map.Entry<String, Future<List<Line>>> each : asked.entrySet())
                 try {
                     answers.put(each.getKey(), each.getValue().get());
-                    views.add(new View(each.getKey(), doubts(answers.get(each.getKey()), names), ""));
+                    views.add(View.of(each.getKey(), doubts(answers.get(each.getKey()), names)));
                 } catch (ExecutionException silent) {
-                    views.add(new View(each.getKey(), Map.of(), reason(silent)));
+                    views.add(View.silent(each.getKey(), reason(silent)));
                 }
         }
         return new ClusterView("Redis", first.toString(), members, views, remarks(lines, answers, names), List.of());

@@ -24,6 +24,7 @@ import redis.clients.jedis.HostAndPort;
         footer = {
             "  grapevine tap redis 10.0.0.5             every two seconds until Ctrl-C",
             "  grapevine tap redis 10.0.0.5 --join      the same from inside, with events as they happen",
+            "  grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
             "  REDISCLI_AUTH=secret grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
         })
 public final class RedisTapCommand implements Callable<Integer> {
@@ -79,7 +80,7 @@ public final class RedisTapCommand implements Callable<Integer> {
                 .build());
         HostAndPort first = HostAndPort.from(
                 Address.of(address.getAddress().getAddress(), address.getPort()).toString());
-        if (!join) return looks.show(output, () -> tap.look(first));
+        if (!join) return looks.show(output, new Differences(() -> tap.look(first)));
         Address own = Address.parse(listen, 0);
         if (own == null) throw output.wrong("--listen " + listen + " is no IP address");
         if (own.port() > MOST_PORT)

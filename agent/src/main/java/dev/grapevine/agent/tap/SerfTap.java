@@ -1,16 +1,20 @@
 package dev.grapevine.agent.tap;
 
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.serf.Meta;
 import dev.grapevine.serf.PushPullState;
 import dev.grapevine.serf.SerfMessage;
+import dev.grapevine.serf.memberlist.Keyring;
+import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
+import dev.grapevine.serf.memberlist.Sealer;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
+import dev.grapevine.serf.memberlist.Wire;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -19,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -30,6 +35,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks members of a Serf cluster for their state. It compares states as members do every half minute, but with an empty
@@ -41,10 +47,20 @@ final class SerfTap {
     private static final int MOST_ASKED = 50; // at a time, of a large cluster
     private static final String[] STATUS = {"alive", "suspect", "failed", "left"};
 
-    private final StreamCodec codec;
+    private final Wire wire;
+    private final Keyring keys;
+    private final @Nullable SerfDistances distances;
 
-    SerfTap(StreamCodec codec) {
-        this.codec = codec;
+    /** @param measures whether to ask for the coordinates of members, which give their round trips */
+    SerfTap(Wire wire, Keyring keys, boolean measures) {
+        this.wire = wire;
+        this.keys = keys;
+        this.distances = measures ? new SerfDistances(new PacketCodec(wire, sealer())) : null;
+    }
+
+    /** A sealer serves one thread, and members are asked at the same time. */
+    private Sealer sealer() {
+        return new Sealer(keys, new SecureRandom());
     }
 
     /**
@@ -54,14 +70,21 @@ final class SerfTap {
      */
     ClusterView look(InetSocketAddress first) throws IOException, InterruptedException {
         PushPull state = ask(first);
-        List<Seen> members = new ArrayList<>();
-        List<NodeState> alive = new ArrayList<>();
+        List<NodeState> nodes =
+                state.nodes().stream().filter(each -> each.addr() != null).toList();
+        List<NodeState> alive = nodes.stream().filter(each -> each.state() <= 1).toList();
+        Map<String, InetSocketAddress> addresses = new TreeMap<>();
+        for (NodeState each : alive) addresses.put(each.name(), address(each));
+        Map<String, Double> millis = distances == null ? Map.of() : distances.from(first, addresses);
         Set<String> left = new HashSet<>(serf(state).leftMembers());
-        for (NodeState each : state.nodes()) {
-            if (each.addr() == null) continue;
-            members.add(new Seen(each.name(), text(address(each)), status(each, left), Meta.decode(each.meta())));
-            if (each.state() <= 1) alive.add(each);
-        }
+        List<Seen> members = new ArrayList<>();
+        for (NodeState each : nodes)
+            members.add(new Seen(
+                    each.name(),
+                    text(address(each)),
+                    status(each, left),
+                    new TreeMap<>(Meta.decode(each.meta())),
+                    millis.get(each.name())));
         members.sort(Comparator.comparing(Seen::name));
         List<PushPullState.Slot> recent = new ArrayList<>(serf(state).events());
         recent.removeIf(slot -> slot == null || slot.events() == null);
@@ -69,44 +92,43 @@ final class SerfTap {
         List<Happened> events = new ArrayList<>();
         for (PushPullState.Slot slot : recent)
             for (PushPullState.Recorded event : slot.events()) events.add(happened(slot.lTime(), event));
-        return new ClusterView("Serf", text(first), members, views(alive), List.of(), events);
+        return new ClusterView("Serf", text(first), members, views(alive, nodes), List.of(), events);
     }
 
     private static Happened happened(long logicalTime, PushPullState.Recorded event) {
         Bytes payload = event.payload();
-        return new Happened(
-                "",
-                "user-event",
-                event.name(),
-                payload == null || payload.size() == 0 ? "sent without a payload" : payload.text(),
-                List.of("logical time " + logicalTime));
+        return Happened.userEvent(
+                "", event.name(), payload == null ? "" : payload.text(), "logical time " + logicalTime);
     }
 
-    private List<View> views(List<NodeState> members) throws InterruptedException {
+    private List<View> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
         List<NodeState> some = new ArrayList<>(members);
         java.util.Collections.shuffle(some);
         List<Future<View>> asked = new ArrayList<>();
         List<View> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (NodeState each : some.subList(0, Math.min(MOST_ASKED, some.size())))
-                asked.add(threads.submit(() -> view(each)));
+                asked.add(threads.submit(() -> view(each, known)));
             for (Future<View> each : asked) views.add(each.get());
         } catch (ExecutionException fault) {
             throw new IllegalStateException(fault.getCause());
         }
-        views.sort(Comparator.comparing(View::member));
+        views.sort(Comparator.comparing(view -> view.members().getFirst()));
         return views;
     }
 
-    private View view(NodeState member) {
+    private View view(NodeState member, List<NodeState> known) {
         try {
             PushPull state = ask(address(member));
             Set<String> left = new HashSet<>(serf(state).leftMembers());
             Map<String, String> doubts = new TreeMap<>();
-            for (NodeState each : state.nodes()) if (each.state() != 0) doubts.put(each.name(), status(each, left));
-            return new View(member.name(), doubts, "");
+            for (NodeState each : known) doubts.put(each.name(), "unknown"); // unless this member lists it
+            for (NodeState each : state.nodes())
+                if (each.state() == 0) doubts.remove(each.name());
+                else doubts.put(each.name(), status(each, left));
+            return View.of(member.name(), doubts);
         } catch (IOException | RuntimeException silent) { // one odd answer hides no other
-            return new View(member.name(), Map.of(), String.valueOf(silent.getMessage()));
+            return View.silent(member.name(), String.valueOf(silent.getMessage()));
         }
     }
 
@@ -136,6 +158,7 @@ final class SerfTap {
         try (Socket socket = new Socket()) {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
+            StreamCodec codec = new StreamCodec(wire, sealer());
             Bytes question = codec.seal(new PushPull(false, List.of(), Bytes.EMPTY), true);
             socket.getOutputStream().write(question.array());
             StreamDecoder decoder = new StreamDecoder(codec, true);

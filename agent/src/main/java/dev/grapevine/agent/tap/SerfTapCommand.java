@@ -2,15 +2,12 @@ package dev.grapevine.agent.tap;
 
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.serf.memberlist.Keyring;
-import dev.grapevine.serf.memberlist.Sealer;
-import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.Wire;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -28,7 +25,8 @@ import picocli.CommandLine.Parameters;
                 "Look into a running Serf cluster without joining it: who is there, and who believes what of whom.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  grapevine tap serf 10.0.0.5             every two seconds until Ctrl-C",
+            "  grapevine tap serf 10.0.0.5                         every two seconds until Ctrl-C",
+            "  grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501   the same in a browser, with round trips",
             "  grapevine tap serf 10.0.0.5 --once --json | jq .views"
         })
 public final class SerfTapCommand implements Callable<Integer> {
@@ -54,12 +52,13 @@ public final class SerfTapCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        SerfTap tap = new SerfTap(output.checked(this::codec));
+        SerfTap tap =
+                output.checked(() -> new SerfTap(new Wire(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
         InetSocketAddress address = looks.first(output, at, PORT);
-        return looks.show(output, () -> tap.look(address));
+        return looks.show(output, new Differences(() -> tap.look(address)));
     }
 
-    private StreamCodec codec() {
+    private Keyring keys() {
         List<Bytes> keys = new ArrayList<>();
         if (keyFile != null && !Files.isReadable(keyFile))
             throw new IllegalArgumentException("cannot read the key file " + keyFile);
@@ -74,7 +73,6 @@ public final class SerfTapCommand implements Callable<Integer> {
                 throw new IllegalArgumentException("--key-file " + keyFile
                         + " has no key of 16, 24 or 32 bytes in Base64: " + unusable.getMessage());
             }
-        return new StreamCodec(
-                new Wire(Bytes.utf8(label), false, 1), new Sealer(new Keyring(keys), new SecureRandom()));
+        return new Keyring(keys);
     }
 }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Services.Instance;
+import dev.grapevine.agent.web.Browser;
+import dev.grapevine.agent.web.Json;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.IOException;
@@ -549,7 +551,8 @@ class AgentTest {
         try (Grapevine other = Grapevine.start("other", "127.0.0.1:" + a.node().port())) {
             other.onCall("grapevine/view", call -> call.answer("no JSON"));
             a.node().awaitMembers(2, Duration.ofSeconds(60));
-            assertThat(get(a, "/v1/views").body()).isEqualTo("[{\"members\":[\"a\"],\"doubts\":{}}]");
+            assertThat(await(a, "/v1/views", "members"))
+                    .isEqualTo("[{\"members\":[\"a\"],\"doubts\":{},\"error\":\"\"}]");
         }
         HttpResponse<String> mistyped = http.send(
                 request(a, "/v1/agent/join/no-such-host.invalid")
@@ -564,7 +567,7 @@ class AgentTest {
         Agent a = start("a", Map.of());
         put(a, "/v1/event/fire/first", "");
         String first = nextEvent(a, "0");
-        assertThat(first).contains("first");
+        assertThat(first).contains("\"kind\":\"user-event\",\"subject\":\"first\"");
         put(a, "/v1/event/fire/second", "");
         assertThat(nextEvent(a, first.substring(4, first.indexOf('\n')))).contains("second");
     }
@@ -750,8 +753,14 @@ class AgentTest {
             browser.run("document.querySelector('#message input').value = 'hello'");
             browser.run("document.querySelector('#message button').click()");
             browser.awaitText("#delivery", "2 of 2 members");
+            assertThat(browser.parts()).contains("services-part", "map-part", "traffic-part", "message-part");
+            browser.run(
+                    "[...document.querySelectorAll('#members button')].find(each => each.innerText == 'b').focus()");
             b.node().kill();
             browser.awaitText("#members", "failed");
+            assertThat(browser.run("document.activeElement.innerText"))
+                    .as("the keyboard stays at a member whose row has changed")
+                    .isEqualTo("b");
             browser.awaitText("#events", "b failed");
             browser.awaitText("#trouble", "Nobody has answered");
             browser.awaitText("#services", "0 of 1");

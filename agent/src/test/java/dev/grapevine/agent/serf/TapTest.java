@@ -3,6 +3,8 @@ package dev.grapevine.agent.serf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.agent.Main;
+import dev.grapevine.agent.tap.RunningTap;
+import dev.grapevine.agent.web.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -10,12 +12,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
 
 /** {@code grapevine tap serf} sees what the agents believe, and they do not see it. */
 @Tag("serf")
+@Timeout(300)
 class TapTest {
     private static final String KEY = "AAECAwQFBgcICQoLDA0ODw==";
 
@@ -31,8 +36,17 @@ class TapTest {
         Path key = Files.writeString(folder.resolve("key"), KEY);
         assertThat(tap(lab.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
 
-        second.close();
-        first.awaitStatus("second", "failed", Duration.ofSeconds(120));
+        try (RunningTap tap = new RunningTap("serf", lab.ip(1), "--key-file", key.toString())) {
+            // A ping that a busy computer answers late is repeated after half a minute.
+            while (tap.await("/v1/members", "second").contains("\"rttMillis\":null")) Thread.sleep(100);
+            JsonNode members = Json.MAPPER.readTree(tap.await("/v1/members", "second"));
+            assertThat(members.findValues("rttMillis"))
+                    .extracting(each -> each.asDouble() > 0)
+                    .containsExactly(false, true);
+            second.close();
+            first.awaitStatus("second", "failed", Duration.ofSeconds(120));
+            tap.await("/v1/why/second", "failed: " + lab.ip(1) + ":7946 lists it as failed");
+        }
         assertThat(tap(lab.ip(1), key)).contains("1 failed", "Who believes what of whom");
         assertThat(first.members()).as("the tap is no member").hasSize(2);
     }

@@ -52,6 +52,8 @@ class BitcoinTapTest {
                 assertThat(each.subject()).isEqualTo(block.header().hash().toString());
                 assertThat(each.evidence()).singleElement().asString().contains(node.address() + " announced it");
             });
+            for (int look = 0; look < 40; look++, Thread.sleep(50))
+                assertThat(tap.look().events()).as("the same news at each look").isEqualTo(view.events());
         }
         try (BitcoinTap tap = new BitcoinTap(gone, Network.REGTEST, false)) {
             assertThatThrownBy(tap::look).hasMessageContaining(gone + " does not answer: nobody listens there");

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
 import dev.grapevine.agent.tap.RedisTap.Line;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -80,7 +80,7 @@ class RedisTapTest {
                                 .allMatch(each -> each.doubts().equals(Map.of(gone, "failed"))));
         assertThat(broken.views())
                 .filteredOn(each -> !each.error().isEmpty())
-                .extracting(View::member)
+                .flatExtracting(View::members)
                 .containsExactly(gone);
         assertThatThrownBy(() -> tap.look(RedisLab.at(b))).hasMessageContaining(gone);
     }

@@ -1,12 +1,12 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 /** An answer other than success, with a sentence for the person who reads it. */
-final class Refusal extends RuntimeException {
+public final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    final int status;
+    public final int status;
 
-    Refusal(int status, String sentence) {
+    public Refusal(int status, String sentence) {
         super(sentence);
         this.status = status;
     }

@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -11,18 +11,18 @@ import java.util.Map;
  * @param body may be empty
  * @param headers besides the type
  */
-record Answer(int status, String type, byte[] body, Map<String, String> headers) {
-    static final Answer EMPTY = new Answer(200, "text/plain", new byte[0], Map.of());
+public record Answer(int status, String type, byte[] body, Map<String, String> headers) {
+    public static final Answer EMPTY = new Answer(200, "text/plain", new byte[0], Map.of());
 
-    static Answer json(Object value) {
+    public static Answer json(Object value) {
         return new Answer(200, "application/json", Json.MAPPER.writeValueAsBytes(value), Map.of());
     }
 
-    static Answer text(int status, String text) {
+    public static Answer text(int status, String text) {
         return new Answer(status, "text/plain; charset=utf-8", text.getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
-    Answer with(Map<String, String> headers) {
+    public Answer with(Map<String, String> headers) {
         return new Answer(status, type, body, headers);
     }
 }

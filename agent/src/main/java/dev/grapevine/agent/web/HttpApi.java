@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The HTTP port of the agent: the JDK's server, with a thread for each request, since many are held for minutes. */
-final class HttpApi implements AutoCloseable {
+/** The HTTP port of an agent or a tap: the JDK's server, with a thread for each request, since many are held for minutes. */
+public final class HttpApi implements AutoCloseable {
     /** Answers requests; returns null for those of others. */
     @FunctionalInterface
-    interface Part {
+    public interface Part {
         @Nullable
         Answer answer(Request request) throws Exception;
     }
 
-    /** A page of the agent loads nothing from elsewhere, and no other page shows it in a frame of its own. */
+    /** The page loads nothing from elsewhere, and no other page shows it in a frame of its own. */
     private static final String PAGES =
             "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
@@ -50,11 +50,12 @@ final class HttpApi implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpGate gate;
-    private final Events events;
+    private final EventStream events;
     private final Part[] parts;
 
     /** @param tls null for HTTP without TLS */
-    HttpApi(InetSocketAddress address, @Nullable SSLContext tls, HttpGate gate, Events events, Part... parts)
+    public HttpApi(
+            InetSocketAddress address, @Nullable SSLContext tls, HttpGate gate, EventStream events, Part... parts)
             throws IOException {
         this.gate = gate;
         this.events = events;
@@ -71,7 +72,7 @@ final class HttpApi implements AutoCloseable {
     }
 
     /** As clients write it. */
-    String address() {
+    public String address() {
         InetSocketAddress bound = server.getAddress();
         return (server instanceof HttpsServer ? "https://" : "http://")
                 + Address.of(bound.getAddress().getAddress(), bound.getPort());
@@ -83,7 +84,7 @@ final class HttpApi implements AutoCloseable {
             try {
                 gate.check(exchange);
                 Request request = new Request(exchange);
-                if (request.method.equals("GET") && request.path.equals(Events.PATH)) {
+                if (request.method.equals("GET") && request.path.equals(EventStream.PATH)) {
                     follow(exchange);
                     return;
                 }
@@ -92,7 +93,7 @@ final class HttpApi implements AutoCloseable {
                 answer = Answer.text(refusal.status, refusal.getMessage() + "\n");
             } catch (InterruptedException stop) {
                 Thread.currentThread().interrupt();
-                answer = Answer.text(503, "the agent stops\n");
+                answer = Answer.text(503, "this program stops\n");
             } catch (Exception fault) {
                 LOG.warn("{} {} failed", exchange.getRequestMethod(), exchange.getRequestURI(), fault);
                 answer = Answer.text(500, fault + "\n");

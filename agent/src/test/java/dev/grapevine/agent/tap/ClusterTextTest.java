@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.tap.ClusterView.Seen;
+import dev.grapevine.agent.web.Happened;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -13,30 +14,34 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-class ClusterPageTest {
+class ClusterTextTest {
     @Command(name = "show")
     private static final class Show {
         @Mixin
         private Output output = new Output();
     }
 
-    @Test
-    void membersOfAnotherClusterHaveNoPowerOverTheTerminal() throws Exception {
+    private static String printed(ClusterView view) {
         Show show = new Show();
         StringWriter shown = new StringWriter();
         new CommandLine(show).setOut(new PrintWriter(shown)).parseArgs();
+        show.output.print(view, ClusterText.of(view));
+        return shown.toString();
+    }
+
+    @Test
+    void membersOfAnotherClusterHaveNoPowerOverTheTerminal() {
         Seen hostile = new Seen("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
         ClusterView view = new ClusterView("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
-        show.output.show(view, ClusterPage.of(view), true);
-        assertThat(shown.toString()).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
+        assertThat(printed(view)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
     }
 
     @Test
     void eachEventShowsItsEvidence() {
-        ClusterView.Happened failed = new ClusterView.Happened(
+        Happened failed = new Happened(
                 "2026-01-01T00:00:00Z", "failed", "b", "a majority gave up b", List.of("a suspected it", "c too"));
         ClusterView view = new ClusterView("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
-        assertThat(ClusterPage.of(view).html())
+        assertThat(printed(view))
                 .containsSubsequence("2026-01-01T00:00:00Z", "a majority gave up b", "a suspected it", "c too");
     }
 }

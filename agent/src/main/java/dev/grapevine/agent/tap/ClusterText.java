@@ -1,19 +1,20 @@
 package dev.grapevine.agent.tap;
 
 import dev.grapevine.agent.report.Page;
-import dev.grapevine.agent.tap.ClusterView.Happened;
 import dev.grapevine.agent.tap.ClusterView.Seen;
-import dev.grapevine.agent.tap.ClusterView.View;
+import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Shows a cluster of any system to people. */
-final class ClusterPage {
-    private ClusterPage() {}
+/** Shows a cluster of any system in a terminal. */
+final class ClusterText {
+    private ClusterText() {}
 
     static Page of(ClusterView view) {
         Map<String, Long> counts = view.members().stream()
@@ -24,12 +25,13 @@ final class ClusterPage {
                         .collect(Collectors.joining(", ")));
         page.table(
                 "Members",
-                List.of("name", "status", "address", "tags"),
+                List.of("name", "status", "address", "round trip, ms", "tags"),
                 view.members().stream()
                         .map(each -> List.of(
                                 each.name(),
                                 each.status(),
                                 each.address().equals(each.name()) ? "" : each.address(),
+                                each.rttMillis() == null ? "" : String.format(Locale.ROOT, "%.1f", each.rttMillis()),
                                 each.tags().entrySet().stream()
                                         .filter(tag -> !tag.getValue().isEmpty())
                                         .map(Object::toString)
@@ -54,34 +56,25 @@ final class ClusterPage {
     private static void views(Page page, List<View> views) {
         TreeSet<String> doubted = new TreeSet<>();
         for (View view : views) doubted.addAll(view.doubts().keySet());
-        Map<List<String>, List<String>> rows = new LinkedHashMap<>();
-        for (View view : views) {
-            List<String> opinion = new ArrayList<>();
-            for (String name : doubted)
-                opinion.add(view.error().isEmpty() ? view.doubts().getOrDefault(name, "alive") : "?");
-            if (!view.error().isEmpty()) opinion.add(view.error());
-            rows.computeIfAbsent(opinion, none -> new ArrayList<>()).add(view.member());
-        }
-        if (doubted.isEmpty() && rows.size() == 1 && views.getFirst().error().isEmpty()) {
+        if (doubted.isEmpty() && views.size() == 1 && views.getFirst().error().isEmpty()) {
+            int asked = views.getFirst().members().size();
             page.text(
-                    views.size() == 1
+                    asked == 1
                             ? "The only member that was asked finds every member alive."
-                            : "All " + views.size() + " members that were asked agree that every member is alive.");
+                            : "All " + asked + " members that were asked agree that every member is alive.");
             return;
         }
         List<String> columns = new ArrayList<>(List.of("members that believe"));
         columns.addAll(doubted);
-        if (views.stream().anyMatch(view -> !view.error().isEmpty())) columns.add("no answer");
-        page.table(
-                "Who believes what of whom",
-                columns,
-                rows.entrySet().stream()
-                        .map(each -> {
-                            List<String> row = new ArrayList<>(List.of(String.join(", ", each.getValue())));
-                            row.addAll(each.getKey());
-                            while (row.size() < columns.size()) row.add("");
-                            return row;
-                        })
-                        .toList());
+        columns.add("no answer");
+        List<List<String>> rows = new ArrayList<>();
+        for (View view : views) {
+            List<String> row = new ArrayList<>(List.of(String.join(", ", view.members())));
+            for (String name : doubted)
+                row.add(view.error().isEmpty() ? view.doubts().getOrDefault(name, "alive") : "?");
+            row.add(view.error());
+            rows.add(row);
+        }
+        page.table("Who believes what of whom", columns, rows);
     }
 }

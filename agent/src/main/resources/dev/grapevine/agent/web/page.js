@@ -1,5 +1,6 @@
-// The page of an agent. It asks the agent's HTTP API, and follows its events.
+// The page of an agent or a tap. It asks their HTTP API and follows their events; a report has the answers inside.
 const find = id => document.getElementById(id);
+const saved = find('saved') && JSON.parse(find('saved').textContent);
 
 function make(tag, text, style) {
   const made = document.createElement(tag);
@@ -16,7 +17,8 @@ function draw(tag, attributes, text) {
 }
 
 async function ask(path, options) {
-  const answer = await fetch(path, options);
+  if (saved) return saved[decodeURIComponent(path.replace(/\?.*/, ''))];
+  const answer = await fetch('/v1/' + path, options);
   if (!answer.ok) throw new Error((await answer.text()).trim());
   return answer.json();
 }
@@ -29,11 +31,15 @@ function show(parent, items, element) {
     return known.get(text) || Object.assign(element(item), { shows: text });
   });
   const kept = new Set(wanted);
+  const focused = parent.contains(document.activeElement) && document.activeElement;
   for (const child of [...parent.children]) if (!kept.has(child)) child.remove();
   let next = parent.firstElementChild;
   for (const child of wanted)
     if (child === next) next = next.nextElementSibling;
     else parent.insertBefore(child, next);
+  // Who uses the keyboard stays at the same member when its row changes.
+  if (focused && focused !== document.activeElement)
+    [...parent.querySelectorAll('button')].find(each => each.textContent === focused.textContent)?.focus({ preventScroll: true });
 }
 
 function row(...cells) {
@@ -46,19 +52,40 @@ function row(...cells) {
   return made;
 }
 
-// ---- what the agent knows: each part is read again after a change, once for many ----
+function link(text, onclick) {
+  return Object.assign(make('button', text, 'link'), { onclick });
+}
+
+function tell(title, hint, lines) {
+  find('why-title').textContent = title;
+  find('why').querySelector('p').textContent = hint;
+  find('why').querySelector('ol').replaceChildren(...lines.map(line => make('li', line)));
+  find('why').showModal();
+}
+
+/** Shows or hides a part of the page, and its link. The links lead the keyboard past long tables. */
+function offer(section, isShown) {
+  section.hidden = !isShown;
+  show(document.querySelector('nav'), [...document.querySelectorAll('section:not([hidden])')].map(each => each.id),
+    id => Object.assign(make('a', find(id).querySelector('h2').textContent), { href: '#' + id }));
+}
+
+// ---- what is known: each part is read again after a change, once for many ----
 const later = millis => new Promise(done => setTimeout(done, millis));
 
+let isAgent = false; // else a tap, which has no services, no traffic of its own, and sends nothing
+
 const parts = {
-  members: { pause: 500, path: '/v1/members?rtt', show: showMembers, now: [] },
-  services: { pause: 500, path: '/v1/services', show: showServices, now: [] },
-  state: { pause: 500, path: '/v1/state', show: showState, now: {} },
-  views: { pause: 5000, path: '/v1/views', show: showViews, now: [] }, // asks every agent
+  members: { pause: 500, path: 'members?rtt', show: () => { showMembers(); showMap(); }, now: [] },
+  services: { pause: 500, path: 'services', show: showServices, now: [] },
+  state: { pause: 500, path: 'state', show: showState, now: {} },
+  views: { pause: 5000, path: 'views', show: showViews, now: [] }, // an agent asks all others
 };
 
 function changed(...names) {
   for (const name of names) {
     const part = parts[name];
+    if (name === 'services' && !isAgent) continue;
     part.stale = true;
     part.reading ||= readUntilFresh(part);
   }
@@ -84,15 +111,20 @@ async function readUntilFresh(part) {
 function showSummary() {
   const count = {};
   for (const m of parts.members.now) count[m.status] = (count[m.status] || 0) + 1;
+  const services = parts.services.now.length;
   find('summary').textContent = Object.entries(count).map(([status, n]) => n + ' ' + status).join(', ')
-    + ' · ' + parts.services.now.length + (parts.services.now.length === 1 ? ' service' : ' services');
+    + (isAgent ? ' · ' + services + (services === 1 ? ' service' : ' services') : '')
+    + (saved ? ' · as of ' + new Date(saved.time).toLocaleString() : '');
 }
 
 function showState() {
-  const { problem, cutOffSince } = parts.state.now;
-  find('trouble').textContent = parts.state.trouble && 'The agent does not answer: ' + parts.state.trouble
+  const { system, asked, remarks = [], problem, cutOffSince } = parts.state.now;
+  find('trouble').textContent = parts.state.trouble && 'No news: ' + parts.state.trouble
     || problem
     || (cutOffSince ? 'Nobody has answered this agent since ' + new Date(cutOffSince).toLocaleTimeString() + ': it may be cut off.' : '');
+  if (system) document.title = find('title').textContent = system + ' · ' + asked;
+  show(find('remarks'), [...new Set(remarks)], remark => make('li', remark));
+  offer(find('remarks-part'), remarks.length > 0);
 }
 
 function matches(...texts) {
@@ -102,20 +134,29 @@ function matches(...texts) {
 
 const millis = time => time === null ? '' : time.toFixed(time < 10 ? 1 : 0) + ' ms';
 
+const tags = m => Object.entries(m.tags).filter(([, value]) => value).map(tag => tag.join('='));
+const more = m => [...m.services || [], ...tags(m)];
+
+const MANY = 2000; // members that a browser draws at once; a map of Bitcoin may have fifty times as many
+let rows = 200; // until the user wants more: with all of a thousand, the search would lag behind the keys
+
 function showMembers() {
-  const found = parts.members.now.filter(m => matches(m.name, m.address, m.status, ...m.services))
-    .toSorted((a, b) => (a.status === 'alive') - (b.status === 'alive')) // those in trouble first
-    .map(m => ({ ...m, rttMillis: millis(m.rttMillis) }));
-  show(find('members'), found, m => {
-    const name = make('button', m.name, 'link');
+  const all = parts.members.now;
+  const found = all.filter(m => matches(m.name, m.address, m.status, ...more(m)))
+    .toSorted((a, b) => (a.status === 'alive') - (b.status === 'alive')); // those in trouble first
+  find('members-part').classList.toggle('no-address', all.every(m => m.address === m.name));
+  find('members-part').classList.toggle('no-rtt', all.every(m => m.rttMillis === null));
+  show(find('members-rest'), found.length > rows ? [Math.min(found.length - rows, MANY)] : [],
+    count => link('Show ' + count + ' more', () => { rows += MANY; showMembers(); }));
+  show(find('members'), found.slice(0, rows).map(m => ({ ...m, rttMillis: millis(m.rttMillis) })), m => {
+    const name = link(m.name, () => why(m));
     name.title = 'Why is it ' + m.status + '?';
-    name.onclick = () => why(m.name);
-    const made = row(name, make('span', m.status, m.status), m.address, m.rttMillis, m.services.join(', '));
-    made.children[3].className = 'number';
-    made.lastChild.title = m.services.join(', '); // in case there is no room
+    const made = row(name, make('span', m.status, m.status), m.address, m.rttMillis, more(m).join(', '));
+    made.children[2].className = 'address';
+    made.children[3].className = 'number rtt';
+    made.lastChild.title = more(m).join(', '); // in case there is no room
     return made;
   });
-  showMap();
 }
 
 const SHOWN = 6; // instances of a service
@@ -141,14 +182,19 @@ function angle(name) {
   return hash * 2.399963; // the golden angle spreads names that differ in their last letter
 }
 
+const NAMED = 20; // members in a drawing; among more, the names would cover each other
+
 function showMap() {
-  const known = parts.members.now.filter(m => m.rttMillis !== null);
+  const known = parts.members.now.filter(m => m.rttMillis !== null).slice(0, MANY);
+  offer(find('map-part'), known.length > 0);
+  find('map-hint').textContent = 'From ' + (known.find(m => m.rttMillis === 0)?.name ?? 'the tap') + ', in the middle.';
   const farthest = known.reduce((most, m) => Math.max(most, m.rttMillis), 1);
   // Distances that differ by a factor lie equally far apart.
   const radius = time => 100 * Math.log1p(time * 10) / Math.log1p(farthest * 10);
   const rings = [0.1, 1, 10, 100, 1000].filter(time => time <= farthest);
   show(find('map'), [
     ...known.map(m => ({ name: m.name, status: m.status, time: millis(m.rttMillis), r: known.length > 200 ? 1 : 2,
+      isNamed: known.length <= NAMED,
       cx: (radius(m.rttMillis) * Math.cos(angle(m.name))).toFixed(1),
       cy: (radius(m.rttMillis) * Math.sin(angle(m.name))).toFixed(1) })),
     ...rings.map(time => ({ time, r: radius(time).toFixed(1) })), // above the members, so that one can read them
@@ -157,63 +203,78 @@ function showMap() {
     if (item.name) {
       made.append(draw('circle', { class: 'dot ' + item.status, r: item.r, cx: item.cx, cy: item.cy }),
         draw('title', {}, item.name + ', ' + item.time));
-    } else made.append(draw('circle', { class: 'ring', r: item.r }), draw('text', { x: 1, y: -item.r - 1 }, item.time + ' ms'));
+      if (item.isNamed)
+        made.append(draw('text', { x: +item.cx + (item.cx < 0 ? -4 : 4), y: +item.cy + 2, 'text-anchor': item.cx < 0 ? 'end' : 'start' }, item.name));
+    } else made.append(draw('circle', { class: 'ring', r: item.r }), draw('text', { y: -item.r + 8, 'text-anchor': 'middle' }, item.time + ' ms'));
     return made;
   });
 }
 
-async function why(name) {
-  const answer = await ask('/v1/why/' + encodeURIComponent(name));
-  const dialog = find('why');
-  dialog.querySelector('h2').textContent = 'Why this agent believes what it does of ' + name;
-  dialog.querySelector('ol').replaceChildren(...answer.evidence.map(line => make('li', line)));
-  dialog.showModal();
+async function why(m) {
+  const evidence = await ask('why/' + encodeURIComponent(m.name)).then(answer => answer.evidence, failed => [failed.message]);
+  tell('Why ' + m.name + ' counts as ' + m.status, [m.address, m.rttMillis, ...more(m)].filter(Boolean).join(', '), evidence);
 }
 
-const COLUMNS = 6;
+const CELLS = 6000; // of the matrix, which has at least six columns
 
-/** A column for agents that agree, the most first; a row for each member that some agent doubts. */
+/** A column for members that agree, the most first; a row for each member that somebody doubts. */
 function showViews() {
-  const views = parts.views.now.toSorted((a, b) => b.members.length - a.members.length);
-  const agents = views.reduce((sum, view) => sum + view.members.length, 0);
+  offer(find('views-part'), parts.views.now.length > 0);
+  const views = parts.views.now.filter(view => !view.error).toSorted((a, b) => b.members.length - a.members.length);
+  const asked = views.reduce((sum, view) => sum + view.members.length, 0);
   const doubted = [...new Set(views.flatMap(view => Object.keys(view.doubts)))].sort();
-  const shown = views.slice(0, COLUMNS);
-  const head = shown.map(({ members }) => members.length > 2 ? members.length + ' agents' : members.join(', '));
-  if (shown.length < views.length) head.push((views.length - shown.length) + ' more opinions');
-  find('views-head').replaceChildren(make('th', doubted.length ? 'member' : agents + (agents === 1 ? ' agent finds' : ' agents agree') + ' that every member is alive'),
-    ...(doubted.length ? head : []).map(text => make('th', text)));
-  find('views-head').querySelectorAll('th + th').forEach((th, i) => { th.title = shown[i]?.members.slice(0, 50).join(', ') || ''; });
-  show(find('views'), doubted.map(name => [name, ...shown.map(view => view.doubts[name] || 'alive')]),
+  const shown = doubted.length ? views.slice(0, Math.max(6, CELLS / doubted.length)) : [];
+  find('views-hint').textContent = doubted.length
+    ? 'A row for each member in doubt, a column for those that agree.'
+      + (shown.length < views.length ? ' ' + (views.length - shown.length) + ' rarer opinions are left out.' : '')
+    : asked === 1 ? 'The only member that answers finds every member alive.'
+    : asked ? 'All ' + asked + ' members that answer agree that every member is alive.' : '';
+  show(find('views-head'), doubted.length ? [null, ...shown.map(view => view.members)] : [], members => {
+    const made = make('th');
+    made.append(!members ? 'member' : members.length <= 2 ? members.join(', ')
+      : link(members.length + ' members', () => tell('These members agree', '', members)));
+    return made;
+  });
+  show(find('views'), doubted.map(name => [name, ...shown.map(({ doubts }) => Object.hasOwn(doubts, name) ? doubts[name] : 'alive')]),
     ([name, ...says]) => row(name, ...says.map(status => make('span', status, status))));
+  show(find('silent'), parts.views.now.filter(view => view.error),
+    view => make('li', 'No answer from ' + view.members.join(', ') + ': ' + view.error));
 }
 
 // ---- what happens ----
-function happened(text, style, at) {
+const LINES = 300;
+
+function happened({ time, kind, subject, sentence, evidence }) {
   const line = make('li');
-  line.append(make('time', new Date(at).toLocaleTimeString() + ' '), make('span', text, style));
+  if (time) line.append(Object.assign(make('time', new Date(time).toLocaleTimeString() + ' '), { title: time }));
+  line.append(make('span', subject + ' ' + kind, kind), ': ' + sentence);
+  if (evidence.join().length > 240) {
+    const details = line.appendChild(make('details', undefined, 'hint'));
+    details.append(make('summary', 'How we know'), make('ul'));
+    details.lastChild.append(...evidence.map(fact => make('li', fact)));
+  } else line.append(make('div', evidence.join('; '), 'hint'));
   find('events').prepend(line);
-  while (find('events').children.length > 200) find('events').lastChild.remove();
+  return line;
 }
 
-const events = new EventSource('/v1/events');
-events.addEventListener('member', event => {
-  const change = JSON.parse(event.data);
-  const why = change.why.replace(/^at \S+ \w+: /, ''); // time and status are there already
-  happened(change.member + ' ' + change.kind + ': ' + why, change.kind, change.at);
-  changed('members', 'services', 'views');
-});
-events.addEventListener('service', event => {
-  const change = JSON.parse(event.data);
-  happened('the service ' + change.name + ' has changed', '', change.at);
-  changed('services', 'members');
-});
-events.addEventListener('event', event => {
-  const fired = JSON.parse(event.data);
-  happened('event ' + fired.Name, '', fired.at);
-});
-events.addEventListener('state', () => changed('state', 'services')); // cut off, or no longer
-events.onopen = () => changed('members', 'services', 'state', 'views');
-events.onerror = () => changed('state');
+function follow() {
+  const events = new EventSource('/v1/events');
+  const affected = { member: ['members', 'services', 'views'], service: ['services', 'members'], state: ['state', 'services'], event: [] };
+  for (const [type, names] of Object.entries(affected))
+    events.addEventListener(type, ({ data }) => {
+      const event = JSON.parse(data);
+      // The news of a block comes again as more nodes announce it.
+      const about = type === 'event' && event.time && [event.time, event.kind, event.subject].join();
+      if (about) [...find('events').children].find(line => line.about === about)?.remove();
+      happened(event).about = about;
+      if (find('events').children.length > LINES) find('events').lastChild.remove();
+      changed(...names);
+    });
+  events.onopen = () => changed(...Object.keys(parts));
+  events.onerror = () => changed('state');
+  // Round trips, remarks and the opinions of others change without an event. A tap answers from its memory.
+  setInterval(() => document.hidden || changed('members', 'state', 'views'), isAgent ? 30000 : 2000);
+}
 
 find('search').oninput = () => { showMembers(); showServices(); };
 
@@ -223,7 +284,7 @@ find('message').onsubmit = async submitted => {
   const text = new FormData(submitted.target).get('text');
   find('delivery').textContent = 'on its way ...';
   try {
-    const done = await ask('/v1/topics/messages?delivery', { method: 'POST', body: text });
+    const done = await ask('topics/messages?delivery', { method: 'POST', body: text });
     const last = done.way.at(-1);
     find('delivery').textContent = done.have + ' of ' + done.members + ' members have it'
       + (last ? ', the last agent after ' + millis(last.millis) : '');
@@ -262,7 +323,7 @@ function showWay(way) {
       line.style = dot.style = appears;
       lines.push(line);
       dots.push(dot);
-      if (way.length <= 20) dots.push(draw('text', { x: +each.x + 3, y: each.y }, each.member));
+      if (way.length <= NAMED) dots.push(draw('text', { x: +each.x + 3, y: each.y }, each.member));
       from = end;
     }
   };
@@ -284,7 +345,7 @@ const times = [];
 const series = new Map();
 
 async function sample() {
-  const gauges = (await ask('/v1/agent/metrics')).Gauges.filter(g => g.Name.startsWith('grapevine.sent_bytes_'));
+  const gauges = (await ask('agent/metrics')).Gauges.filter(g => g.Name.startsWith('grapevine.sent_bytes_'));
   const now = Date.now() / 1000;
   if (last) {
     times.push(now);
@@ -314,9 +375,22 @@ function plot() {
 }
 
 addEventListener('resize', () => chart && chart.setSize({ width: find('traffic').clientWidth, height: 260 }));
-changed('members', 'services', 'state', 'views');
-setInterval(() => document.hidden || sample().catch(() => {}), 2000);
-ask('/v1/agent/self').then(self => {
-  find('title').textContent = 'Grapevine · ' + self.Config.NodeName;
-  document.title = self.Config.NodeName + ' · Grapevine';
-});
+
+// ---- the start: the state says which system this is ----
+for (const part of document.querySelectorAll('.scroll')) part.tabIndex = 0; // so that the keyboard can scroll it
+while (!parts.state.now.system) {
+  changed('state');
+  await parts.state.reading;
+}
+isAgent = parts.state.now.system === 'Grapevine';
+document.body.classList.toggle('tap', !isAgent);
+for (const section of document.querySelectorAll('.ours')) offer(section, isAgent);
+if (isAgent) {
+  find('members-more').textContent = 'services, tags';
+  const watch = () => document.hidden || sample().catch(() => {});
+  watch();
+  setInterval(watch, 2000);
+} else parts.views.pause = parts.members.pause;
+changed('members', 'services', 'views');
+if (saved) saved.events.forEach(happened);
+else follow();

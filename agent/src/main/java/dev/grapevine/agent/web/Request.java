@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
@@ -12,11 +12,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP request: its path in parts, each decoded on its own, and its query and body. */
-final class Request {
+public final class Request {
     private static final int MAX_BODY_BYTES = 512 * 1024;
 
-    final String method;
-    final List<String> path;
+    public final String method;
+    public final List<String> path;
     private final Map<String, List<String>> query;
     private final HttpExchange exchange;
 
@@ -47,53 +47,53 @@ final class Request {
 
     /** The first value of a parameter; null if it is missing. */
     @Nullable
-    String query(String name) {
+    public String query(String name) {
         List<String> all = query.get(name);
         return all == null ? null : all.getFirst();
     }
 
-    List<String> queries(String name) {
+    public List<String> queries(String name) {
         return query.getOrDefault(name, List.of());
     }
 
     /** Whether a parameter is there, with whatever value. */
-    boolean has(String name) {
+    public boolean has(String name) {
         return query.containsKey(name);
     }
 
     @Nullable
-    String header(String name) {
+    public String header(String name) {
         return exchange.getRequestHeaders().getFirst(name);
     }
 
     /** The parts of the path from {@code index} on, joined again. */
-    String rest(int index) {
+    public String rest(int index) {
         return String.join("/", path.subList(Math.min(index, path.size()), path.size()));
     }
 
     /** A part of the path; empty if it has fewer. */
-    String part(int index) {
+    public String part(int index) {
         return index < path.size() ? path.get(index) : "";
     }
 
     /** @throws Refusal for anything but a question */
-    void checkReads() {
+    public void checkReads() {
         if (!method.equals("GET") && !method.equals("HEAD")) throw new Refusal(405, "ask for this with GET");
     }
 
     /** @throws Refusal for a GET: pages of other sites can make a browser send one, and some send no word of it */
-    void checkWrites() {
+    public void checkWrites() {
         if (method.equals("GET") || method.equals("HEAD"))
             throw new Refusal(405, "this changes something: ask with PUT");
     }
 
     /** For what some programs ask with GET all the same. @throws Refusal for a browser's GET */
-    void checkNoPage() {
+    public void checkNoPage() {
         String program = header("User-Agent");
         if (program != null && program.startsWith("Mozilla/")) checkWrites();
     }
 
-    byte[] body() throws IOException {
+    public byte[] body() throws IOException {
         byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
         if (body.length > MAX_BODY_BYTES)
             throw new Refusal(413, "a body may have " + MAX_BODY_BYTES + " bytes, and this one has more");
@@ -101,7 +101,7 @@ final class Request {
     }
 
     /** Reads the body as JSON, whatever its type is called. */
-    <T> T json(Class<T> type) throws IOException {
+    public <T> T json(Class<T> type) throws IOException {
         try {
             T value = Json.MAPPER.readValue(body(), type);
             if (value == null) throw new Refusal(400, "the body is null");

@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /** A real browser without a window, led by the DevTools protocol. Skips the test if there is none. */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
     private static final Pattern ADDRESS = Pattern.compile("listening on (ws://\\S+)");
 
     private final Process process;
@@ -29,7 +29,7 @@ final class Browser implements AutoCloseable {
     private int asked;
     private String session = "";
 
-    Browser(Path folder) throws Exception {
+    public Browser(Path folder) throws Exception {
         String program = List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
                 .map(each -> Path.of(each, "chromium"))
                 .filter(Files::isExecutable)
@@ -85,7 +85,8 @@ final class Browser implements AutoCloseable {
         return answer.get(60, TimeUnit.SECONDS).path("result");
     }
 
-    void open(String url) throws Exception {
+    public void open(String url) throws Exception {
+        session = "";
         String target =
                 call("Target.createTarget", Map.of("url", url)).path("targetId").asString();
         session = call("Target.attachToTarget", Map.of("targetId", target, "flatten", true))
@@ -94,7 +95,7 @@ final class Browser implements AutoCloseable {
     }
 
     /** The value of a script in the page, as a text. */
-    String run(String script) throws Exception {
+    public String run(String script) throws Exception {
         return call("Runtime.evaluate", Map.of("expression", script, "returnByValue", true))
                 .path("result")
                 .path("value")
@@ -102,9 +103,14 @@ final class Browser implements AutoCloseable {
     }
 
     /** Waits until the page shows this text; the test's timeout ends it otherwise. */
-    void awaitText(String selector, String wanted) throws Exception {
+    public void awaitText(String selector, String wanted) throws Exception {
         while (!run("document.querySelector('" + selector + "')?.innerText ?? ''")
                 .contains(wanted)) Thread.sleep(100);
+    }
+
+    /** The ids of the parts that the page shows, with spaces between them. */
+    public String parts() throws Exception {
+        return run("[...document.querySelectorAll('section:not([hidden])')].map(each => each.id).join(' ')");
     }
 
     @Override

@@ -1,8 +1,9 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsExchange;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -14,14 +15,26 @@ import org.jspecify.annotations.Nullable;
  * Who may ask the HTTP API. Without a token these are programs on this computer; web pages that a browser on it shows
  * may not, whatever name they have given to this address.
  */
-final class HttpGate {
+public final class HttpGate {
     private final @Nullable String token;
     private final Set<String> names;
 
-    /** @param names under which programs may call this agent, besides its addresses */
-    HttpGate(@Nullable String token, Set<String> names) {
+    /** @param names under which programs may call this computer, besides its addresses */
+    public HttpGate(@Nullable String token, Set<String> names) {
         this.token = token;
         this.names = names;
+    }
+
+    /**
+     * Refuses a port that strangers could use, unless the user has said that they may.
+     *
+     * @throws IllegalArgumentException with a sentence for the user
+     */
+    public static void checkGuarded(InetSocketAddress address, String token, boolean open) {
+        if (!address.getAddress().isLoopbackAddress() && token.isEmpty() && !open)
+            throw new IllegalArgumentException("others can reach " + address.getHostString() + ":" + address.getPort()
+                    + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true if everybody there may"
+                    + " use this port");
     }
 
     /** @throws Refusal if the request may not be answered */
@@ -33,7 +46,7 @@ final class HttpGate {
                 if (person) exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Grapevine\"");
                 throw new Refusal(
                         person ? 401 : 403,
-                        "this agent wants its token, as X-Consul-Token, Authorization: Bearer, or a browser's password");
+                        "this port wants its token, as X-Consul-Token, Authorization: Bearer, or a browser's password");
             }
         } else {
             String host = host(exchange.getRequestHeaders().getFirst("Host"));
@@ -47,7 +60,7 @@ final class HttpGate {
                 ? !origin.equals((exchange instanceof HttpsExchange ? "https://" : "http://")
                         + exchange.getRequestHeaders().getFirst("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
-        if (foreign) throw new Refusal(403, "pages of other sites may not use this agent");
+        if (foreign) throw new Refusal(403, "pages of other sites may not use this port");
     }
 
     private boolean isToken(@Nullable String given) {
@@ -85,7 +98,7 @@ final class HttpGate {
     }
 
     /** The name of this computer, if it has one. */
-    static Set<String> ownNames() {
+    public static Set<String> ownNames() {
         try {
             return Set.of(InetAddress.getLocalHost().getHostName());
         } catch (UnknownHostException nameless) {

@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -15,21 +15,21 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads and writes the bodies of the HTTP API. */
-final class Json {
+public final class Json {
     /** Clients spell the names of fields in different cases: {@code ID}, {@code Id}, {@code id}. */
-    static final JsonMapper MAPPER = JsonMapper.builder()
+    public static final JsonMapper MAPPER = JsonMapper.builder()
             .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
             .build();
 
     /** The same, but refuses unknown fields, which in a file are typing errors. */
-    static final JsonMapper STRICT = MAPPER.rebuild()
+    public static final JsonMapper STRICT = MAPPER.rebuild()
             .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
     private Json() {}
 
     /** What is wrong with a text, for its author. */
-    static String problem(JacksonException wrong) {
+    public static String problem(JacksonException wrong) {
         if (wrong instanceof UnrecognizedPropertyException unknown)
             return "there is no field '" + unknown.getPropertyName() + "'";
         if (!(wrong instanceof DatabindException))
@@ -43,7 +43,7 @@ final class Json {
 
     /** An object from its names and values, in this order. Values may be null. */
     @SuppressWarnings("NullAway") // JSON has nulls, and a map of them is awkward to declare everywhere
-    static Map<String, Object> object(@Nullable Object... namesAndValues) {
+    public static Map<String, Object> object(@Nullable Object... namesAndValues) {
         Map<String, Object> object = new LinkedHashMap<>();
         for (int i = 0; i < namesAndValues.length; i += 2)
             object.put((String) namesAndValues[i], namesAndValues[i + 1]);
@@ -51,7 +51,7 @@ final class Json {
     }
 
     /** Clients send null for what they leave out. */
-    static <T> List<T> orEmpty(@Nullable List<T> list) {
+    public static <T> List<T> orEmpty(@Nullable List<T> list) {
         if (list == null) return List.of();
         List<T> present = new ArrayList<>(list);
         present.removeIf(each -> each == null);

@@ -1,4 +1,4 @@
-package dev.grapevine.agent.discovery;
+package dev.grapevine.agent.web;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The agent's certificate for HTTPS. It is read again when its file has changed, since certificates are renewed. */
-final class Certificate extends KeyStore.Builder {
+/** The certificate for HTTPS. It is read again when its file has changed, since certificates are renewed. */
+public final class Certificate extends KeyStore.Builder {
     private static final Logger LOG = LoggerFactory.getLogger(Certificate.class);
     private static final Pattern KEY =
             Pattern.compile("-----BEGIN PRIVATE KEY-----([A-Za-z0-9+/=\\s]+)-----END PRIVATE KEY-----");
@@ -42,7 +42,7 @@ final class Certificate extends KeyStore.Builder {
     }
 
     /** @throws IllegalArgumentException with a sentence for the user if the files are of no use */
-    static SSLContext context(Path chain, Path key) {
+    public static SSLContext context(Path chain, Path key) {
         try {
             // This kind asks the builder for the present keys at each connection.
             KeyManagerFactory keys = KeyManagerFactory.getInstance("NewSunX509");
