@@ -232,7 +232,7 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
         }
     }
 
-    private Happened happened(Spread spread, int links) {
+    Happened happened(Spread spread, int links) {
         Spread.Heard origin = spread.heard().getFirst();
         List<String> evidence = new ArrayList<>();
         for (Spread.Heard each : spread.heard())

@@ -3,13 +3,16 @@ package dev.grapevine.agent.tap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.agent.web.Happened;
 import dev.grapevine.bitcoin.BitcoinCommand;
+import dev.grapevine.bitcoin.Spread;
 import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.wire.Block;
 import dev.grapevine.bitcoin.wire.Header;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -52,8 +55,13 @@ class BitcoinTapTest {
                 assertThat(each.subject()).isEqualTo(block.header().hash().toString());
                 assertThat(each.evidence()).singleElement().asString().contains(node.address() + " announced it");
             });
-            for (int look = 0; look < 40; look++, Thread.sleep(50))
-                assertThat(tap.look().events()).as("the same news at each look").isEqualTo(view.events());
+            Happened first = view.events().getFirst();
+            long later = Instant.parse(first.time()).toEpochMilli() + 1;
+            List<Spread.Heard> heard = List.of(new Spread.Heard(node.address(), Spread.Form.INV, 0));
+            Spread again = new Spread(block.header().hash(), true, 0, later, heard, 0, null, List.of(), "");
+            assertThat(tap.happened(again, 1).time())
+                    .as("after the node has read its clock again")
+                    .isEqualTo(first.time());
         }
         try (BitcoinTap tap = new BitcoinTap(gone, Network.REGTEST, false)) {
             assertThatThrownBy(tap::look).hasMessageContaining(gone + " does not answer: nobody listens there");
