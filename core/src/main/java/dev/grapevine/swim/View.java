@@ -205,6 +205,10 @@ final class View {
     }
 
     private Evidence beginning(Member member, Learned learned) {
+        if (member.status() == Status.FAILED) {
+            String note = "it had failed before this node heard of it; " + learned.from() + " told so";
+            return evidence(learned.atNanos(), member, "", learned.from(), learned.hops(), note);
+        }
         Member joined = member.as(Status.ALIVE, member.incarnation());
         String note = learned.from() == null ? "this node itself" : "it joined";
         return evidence(learned.atNanos(), joined, member.name(), learned.from(), learned.hops(), note);

@@ -45,4 +45,13 @@ class CaughtUpTest {
         assertThatThrownBy(() -> cluster.await(late.awaitCaughtUp(Duration.ofSeconds(9))))
                 .hasMessageContaining("no seed has answered");
     }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aNewcomerSaysWhyItListsAMemberAsFailed(SimulatedCluster cluster) {
+        cluster.crash(2);
+        cluster.runFor(Duration.ofSeconds(60));
+        Grapevine newcomer = cluster.add();
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(newcomer.describe("node-2")).contains("failed: it had failed before this node heard of it");
+    }
 }
