@@ -31,6 +31,8 @@ public sealed interface Entry {
             boolean redacted,
             byte[] settings)
             implements Entry {
+        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, false, new byte[0]);
+
         Header pass(Fields f) {
             return new Header(
                     f.text(machine, 0, ValueWriter.MAX_NAME),

@@ -84,8 +84,7 @@ public final class EntryDecoder {
     public List<MembershipEvent> found() {
         ByteBuffer from = found.duplicate();
         List<MembershipEvent> events = new ArrayList<>();
-        while (from.hasRemaining())
-            if (values.read(from, MembershipEvent.class) instanceof MembershipEvent event) events.add(event);
+        while (from.hasRemaining()) events.add(values.read(from, MembershipEvent.class));
         return events;
     }
 
@@ -106,12 +105,12 @@ public final class EntryDecoder {
      * @throws MissingKeyException if they need a key that was not given
      */
     public static <T extends Record> T settings(Entry.Header header, Class<T> type, KeyFinder keys) {
-        return existing(new ValueReader(keys).read(ByteBuffer.wrap(header.settings()), type), type);
+        return new ValueReader(keys).read(ByteBuffer.wrap(header.settings()), type);
     }
 
     /** Reads a record without keys that {@link EntryEncoder#settings} wrote; throws as above. */
     public static <T extends Record> T settings(byte[] written, Class<T> type) {
-        return existing(new ValueReader(KeyFinder.NONE).read(ByteBuffer.wrap(written), type), type);
+        return new ValueReader(KeyFinder.NONE).read(ByteBuffer.wrap(written), type);
     }
 
     private @Nullable Entry torn(int left) {
@@ -131,7 +130,7 @@ public final class EntryDecoder {
     private Entry entry(ByteBuffer from) {
         int kind = Wire.u8(from);
         Entry entry = switch (kind) {
-            case EntryEncoder.HEADER -> header(from);
+            case EntryEncoder.HEADER -> Entry.Header.EXAMPLE.pass(Fields.from(from));
             case EntryEncoder.GAP -> new Entry.Gap(Wire.varint(from));
             case EntryEncoder.END -> new Entry.End(Wire.varint(from));
             default -> {
@@ -144,50 +143,33 @@ public final class EntryDecoder {
             }
         };
         if (from.hasRemaining()) throw new RecordingException("a record is longer than what it holds");
+        if (entry instanceof Entry.Header header) redacted = header.redacted();
         return entry;
-    }
-
-    private Entry header(ByteBuffer from) {
-        Entry.Header header = new Entry.Header("", "", 0, 0, 0, 0, 0, false, new byte[0]).pass(Fields.from(from));
-        redacted = header.redacted();
-        return header;
     }
 
     private Input input(int kind, ByteBuffer from) {
         return switch (kind) {
             case EntryEncoder.DATAGRAM -> new Input.Datagram(Wire.address(from), bytes(from));
             case EntryEncoder.STREAM_BYTES -> new Input.StreamBytes(signed(from), bytes(from));
-            case EntryEncoder.COMMANDED -> {
-                long id = Wire.varint(from);
-                yield new Input.Commanded(id, existing(values.read(from, Command.class), Command.class));
-            }
+            case EntryEncoder.COMMANDED -> new Input.Commanded(Wire.varint(from), values.read(from, Command.class));
             case EntryEncoder.WALL_CLOCK -> new Input.WallClock(signed(from));
             case EntryEncoder.TICK -> new Input.Tick();
-            case EntryEncoder.OTHER_INPUT -> existing(values.read(from, Input.class), Input.class);
+            case EntryEncoder.OTHER_INPUT -> values.read(from, Input.class);
             default -> throw new RecordingException("no kind of record is called " + kind);
         };
     }
 
-    private static <T> T existing(@Nullable Object read, Class<T> type) {
-        if (read == null) throw new RecordingException("a value is missing");
-        return type.cast(read);
-    }
-
     private static Outcome outcome(ByteBuffer from) {
         long count = Wire.varint(from, Integer.MAX_VALUE);
-        if (count == 1) {
-            String thrown = Wire.text(from, ValueWriter.MAX_NAME);
-            return new Outcome(new long[0], signed(from), thrown);
-        }
+        String thrown = count == 1 ? Wire.text(from, ValueWriter.MAX_NAME) : null;
         Wire.need(from, count / 2 * 8);
         long[] effects = new long[(int) (count / 2)];
         for (int i = 0; i < effects.length; i++) effects[i] = from.getLong();
-        return new Outcome(effects, signed(from), null);
+        return new Outcome(effects, signed(from), thrown);
     }
 
     private static long signed(ByteBuffer from) {
-        long value = Wire.varint(from);
-        return value >>> 1 ^ -(value & 1);
+        return Fields.from(from).signed(0);
     }
 
     private ByteBuffer bytes(ByteBuffer from) {

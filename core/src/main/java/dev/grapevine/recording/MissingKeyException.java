@@ -4,16 +4,8 @@ package dev.grapevine.recording;
 public final class MissingKeyException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final long fingerprint;
-
     MissingKeyException(long fingerprint) {
         super("the key with the fingerprint " + Long.toHexString(fingerprint)
                 + " is needed: recordings never hold keys");
-        this.fingerprint = fingerprint;
-    }
-
-    /** The {@link dev.grapevine.wire.KeyRing#fingerprint} of the key. */
-    public long fingerprint() {
-        return fingerprint;
     }
 }

@@ -1,6 +1,5 @@
 package dev.grapevine.recording;
 
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,17 +10,4 @@ import org.jspecify.annotations.Nullable;
  * @param thrown the class of the exception that the machine threw; null if there was none
  */
 public record Outcome(
-        long[] effects, long nextDeadlineNanos, @Nullable String thrown) {
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof Outcome outcome
-                && Arrays.equals(effects, outcome.effects)
-                && nextDeadlineNanos == outcome.nextDeadlineNanos
-                && java.util.Objects.equals(thrown, outcome.thrown);
-    }
-
-    @Override
-    public int hashCode() {
-        return Arrays.hashCode(effects) * 31 + Long.hashCode(nextDeadlineNanos);
-    }
-}
+        long[] effects, long nextDeadlineNanos, @Nullable String thrown) {}

@@ -5,13 +5,19 @@ import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Array;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InaccessibleObjectException;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -25,10 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads values that {@link ValueWriter} wrote. It only creates records and enums of the requested type. */
 final class ValueReader {
-    private static final int MAX_DEPTH = 32;
 
     private final KeyFinder keys;
-    private final Map<Class<?>, Shape> shapes = new HashMap<>();
+    private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
 
     ValueReader(KeyFinder keys) {
         this.keys = keys;
@@ -38,57 +43,49 @@ final class ValueReader {
      * @throws RecordingException if the bytes are no value of {@code type}
      * @throws MissingKeyException if a needed key was not given
      */
-    @Nullable
-    Object read(ByteBuffer from, Type type) {
+    <T> T read(ByteBuffer from, Class<T> type) {
         try {
-            return read(from, type, 0);
+            Object value = read(from, type, 0);
+            if (value == null) throw new RecordingException("a value is missing");
+            return type.cast(value);
         } catch (MalformedPacketException damaged) {
             throw new RecordingException("a value is damaged: " + damaged.getMessage(), damaged);
         }
     }
 
     private @Nullable Object read(ByteBuffer from, Type type, int depth) {
-        if (depth > MAX_DEPTH) throw new RecordingException("values in values, deeper than " + MAX_DEPTH);
+        if (depth > ValueWriter.MAX_DEPTH)
+            throw new RecordingException("values in values, deeper than " + ValueWriter.MAX_DEPTH);
         Class<?> raw = raw(type);
         int tag = Wire.u8(from);
         Object value = switch (tag) {
             case ValueWriter.NULL -> null;
             case ValueWriter.FALSE -> Boolean.FALSE;
             case ValueWriter.TRUE -> Boolean.TRUE;
-            case ValueWriter.INTEGER -> integer(Wire.varint(from), raw);
-            case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), raw);
+            case ValueWriter.INTEGER -> integer(Fields.from(from).signed(0), boxed(raw));
+            case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), boxed(raw));
             case ValueWriter.TEXT -> Wire.text(from, from.remaining());
             case ValueWriter.BYTES -> Wire.bytes(from, from.remaining());
             case ValueWriter.ZEROS -> new byte[(int) Wire.varint(from, EntryEncoder.MAX_BYTES)];
             case ValueWriter.LIST -> list(from, type, raw, depth);
             case ValueWriter.MAP -> map(from, type, raw, depth);
-            case ValueWriter.ENUM -> constant(Wire.text(from, 1024), raw);
+            case ValueWriter.ENUM -> constant(Wire.text(from, ValueWriter.MAX_NAME), raw);
             case ValueWriter.RECORD -> made(from, raw, depth);
-            case ValueWriter.NAMED_RECORD -> made(from, named(Wire.text(from, 1024), raw), depth);
+            case ValueWriter.NAMED_RECORD -> made(from, named(Wire.text(from, ValueWriter.MAX_NAME), raw), depth);
             case ValueWriter.ADDRESS -> Wire.address(from);
             case ValueWriter.TAGS -> Tags.NONE.pass(Fields.from(from));
             case ValueWriter.KEY_RING -> ring(from);
             case ValueWriter.SECRET -> secret(from);
-            case ValueWriter.DURATION -> Duration.ofNanos(unzigzag(Wire.varint(from)));
+            case ValueWriter.DURATION -> Duration.ofNanos(Fields.from(from).signed(0));
             default -> throw new RecordingException("no kind of value is called " + tag);
         };
-        if (value == null ? raw.isPrimitive() : !boxed(raw).isInstance(value))
-            throw new RecordingException("a value for " + type.getTypeName() + " is a " + kind(value)
-                    + ": another version of the program recorded it");
-        return value;
+        if (value == null ? !raw.isPrimitive() : boxed(raw).isInstance(value)) return value;
+        String kind = value == null ? "null" : value.getClass().getSimpleName();
+        throw new RecordingException(
+                "a value for " + type.getTypeName() + " is a " + kind + ": another version of the program recorded it");
     }
 
-    private static String kind(@Nullable Object value) {
-        return value == null ? "null" : value.getClass().getSimpleName();
-    }
-
-    private static long unzigzag(long value) {
-        return value >>> 1 ^ -(value & 1);
-    }
-
-    private static Object integer(long zigzag, Class<?> raw) {
-        long value = unzigzag(zigzag);
-        Class<?> wanted = boxed(raw);
+    private static Object integer(long value, Class<?> wanted) {
         if (wanted == Integer.class) return Math.toIntExact(value);
         if (wanted == Short.class) return (short) value;
         if (wanted == Byte.class) return (byte) value;
@@ -96,8 +93,8 @@ final class ValueReader {
         return value;
     }
 
-    private static Object floating(double value, Class<?> raw) {
-        if (boxed(raw) == Float.class) return (float) value;
+    private static Object floating(double value, Class<?> wanted) {
+        if (wanted == Float.class) return (float) value;
         return value;
     }
 
@@ -130,26 +127,31 @@ final class ValueReader {
 
     private Object made(ByteBuffer from, Class<?> type, int depth) {
         if (!type.isRecord()) throw new RecordingException(type.getName() + " is no record");
-        Shape shape = shapes.get(type);
-        if (shape == null) {
-            try {
-                shapes.put(type, shape = new Shape(type));
-            } catch (UnsupportedValueException closed) {
-                throw new RecordingException(String.valueOf(closed.getMessage()), closed);
-            }
+        RecordComponent[] all = components.computeIfAbsent(type, Class::getRecordComponents);
+        Map<String, @Nullable Object> given = new HashMap<>();
+        for (long left = Wire.varint(from, 1024); left > 0; left--) {
+            String name = Wire.text(from, ValueWriter.MAX_NAME);
+            RecordComponent component = Arrays.stream(all)
+                    .filter(each -> each.getName().equals(name) && !given.containsKey(name))
+                    .findFirst()
+                    .orElseThrow(() -> otherVersion(type, name));
+            given.put(name, read(from, component.getGenericType(), depth + 1));
         }
-        int count = (int) Wire.varint(from, 1024);
-        @Nullable Object[] values = new @Nullable Object[shape.names.length];
-        boolean[] given = new boolean[shape.names.length];
-        for (int i = 0; i < count; i++) {
-            String name = Wire.text(from, 1024);
-            int component = shape.indexOf(name);
-            if (component < 0 || given[component]) throw otherVersion(type, name);
-            values[component] = read(from, shape.types[component], depth + 1);
-            given[component] = true;
+        for (RecordComponent each : all)
+            if (!given.containsKey(each.getName())) throw otherVersion(type, each.getName());
+        try {
+            Constructor<?> canonical = type.getDeclaredConstructor(
+                    Arrays.stream(all).map(RecordComponent::getType).toArray(Class<?>[]::new));
+            canonical.setAccessible(true);
+            return canonical.newInstance(
+                    Arrays.stream(all).map(each -> given.get(each.getName())).toArray());
+        } catch (InvocationTargetException refused) {
+            Throwable cause = refused.getCause() == null ? refused : refused.getCause();
+            throw new RecordingException(
+                    type.getSimpleName() + " does not take the recorded values: " + cause.getMessage(), cause);
+        } catch (ReflectiveOperationException | InaccessibleObjectException | IllegalArgumentException closed) {
+            throw new RecordingException("cannot make a " + type.getName() + " from the recorded values", closed);
         }
-        for (int i = 0; i < given.length; i++) if (!given[i]) throw otherVersion(type, shape.names[i]);
-        return shape.make(values);
     }
 
     private static RecordingException otherVersion(Class<?> type, String component) {
@@ -213,14 +215,6 @@ final class ValueReader {
     }
 
     private static Class<?> boxed(Class<?> raw) {
-        if (raw == long.class) return Long.class;
-        if (raw == int.class) return Integer.class;
-        if (raw == boolean.class) return Boolean.class;
-        if (raw == double.class) return Double.class;
-        if (raw == short.class) return Short.class;
-        if (raw == byte.class) return Byte.class;
-        if (raw == char.class) return Character.class;
-        if (raw == float.class) return Float.class;
-        return raw;
+        return raw.isPrimitive() ? MethodType.methodType(raw).wrap().returnType() : raw;
     }
 }

@@ -2,11 +2,17 @@ package dev.grapevine.recording;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Composed;
+import dev.grapevine.core.Secret;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.Wire;
 import java.lang.reflect.Array;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +49,9 @@ final class ValueWriter {
     static final int ZEROS = 17;
 
     static final int MAX_NAME = 1024;
-    private static final int MAX_DEPTH = 32;
+    static final int MAX_DEPTH = 32;
 
-    private final Map<Class<?>, Shape> shapes = new HashMap<>();
+    private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
     private final boolean redacting;
 
     /** @param redacting whether {@code byte[]} values are written as zeros of the same length */
@@ -61,43 +68,32 @@ final class ValueWriter {
         write(value, Object.class, to, 0);
     }
 
-    private void write(@Nullable Object value, java.lang.reflect.Type declared, Fields to, int depth) {
+    private void write(@Nullable Object value, Type declared, Fields to, int depth) {
         if (depth > MAX_DEPTH) throw new UnsupportedValueException("values in values, deeper than " + MAX_DEPTH);
         switch (value) {
             case null -> to.u8(NULL);
             case Boolean truth -> to.u8(truth ? TRUE : FALSE);
-            case Long number -> integer(number, to);
-            case Integer number -> integer(number, to);
-            case Short number -> integer(number, to);
-            case Byte number -> integer(number, to);
-            case Character number -> integer(number, to);
-            case Double number -> floating(number, to);
-            case Float number -> floating(number, to);
-            case String text -> text(text, to);
-            case byte[] bytes -> bytes(bytes, to);
-            case Enum<?> constant -> {
-                to.u8(ENUM);
-                to.text(constant.name(), 0, MAX_NAME);
-            }
-            case Duration duration -> {
-                to.u8(DURATION);
-                to.signed(duration.toNanos());
-            }
-            case Address address -> {
-                to.u8(ADDRESS);
-                to.address(address);
-            }
-            case Tags tags -> {
-                to.u8(TAGS);
-                tags.pass(to);
-            }
+            case Long number -> tagged(INTEGER, to).signed(number);
+            case Integer number -> tagged(INTEGER, to).signed(number);
+            case Short number -> tagged(INTEGER, to).signed(number);
+            case Byte number -> tagged(INTEGER, to).signed(number);
+            case Character number -> tagged(INTEGER, to).signed(number);
+            case Double number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
+            case Float number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
+            case String text when !Wire.isText(text) -> throw new UnsupportedValueException("half a character");
+            case String text -> tagged(TEXT, to).text(text, 0, EntryEncoder.MAX_BYTES);
+            case byte[] bytes when redacting -> tagged(ZEROS, to).varint(bytes.length);
+            case byte[] bytes -> tagged(BYTES, to).bytes(bytes, EntryEncoder.MAX_BYTES);
+            case Enum<?> constant -> tagged(ENUM, to).text(constant.name(), 0, MAX_NAME);
+            case Duration duration -> tagged(DURATION, to).signed(duration.toNanos());
+            case Address address -> tagged(ADDRESS, to).address(address);
+            case Tags tags -> tags.pass(tagged(TAGS, to));
             case KeyRing ring -> {
-                to.u8(KEY_RING);
-                to.varint(ring.size());
+                tagged(KEY_RING, to).varint(ring.size());
                 for (long fingerprint : ring.fingerprints()) to.i64(fingerprint);
             }
             case List<?> list -> list(list, to, depth);
-            case Set<?> set -> unordered(set, LIST, to, depth);
+            case Set<?> set -> unordered(LIST, set, (each, into) -> write(each, Object.class, into, depth + 1), to);
             case Map<?, ?> map -> map(map, to, depth);
             case Record made -> made(made, declared, to, depth);
             case Composed composed -> list(composed.composition(), to, depth);
@@ -108,102 +104,80 @@ final class ValueWriter {
         }
     }
 
-    private static void integer(long number, Fields to) {
-        to.u8(INTEGER);
-        to.signed(number);
-    }
-
-    private static void floating(double number, Fields to) {
-        to.u8(FLOATING);
-        to.i64(Double.doubleToLongBits(number));
-    }
-
-    private static void text(String text, Fields to) {
-        for (int i = 0; i < text.length(); i = text.offsetByCodePoints(i, 1)) {
-            int point = text.codePointAt(i);
-            if (Character.isBmpCodePoint(point) && Character.isSurrogate((char) point))
-                throw new UnsupportedValueException("half a character");
-        }
-        to.u8(TEXT);
-        to.text(text, 0, EntryEncoder.MAX_BYTES);
-    }
-
-    private void bytes(byte[] bytes, Fields to) {
-        if (redacting) {
-            to.u8(ZEROS);
-            to.varint(bytes.length);
-        } else {
-            to.u8(BYTES);
-            to.bytes(bytes, EntryEncoder.MAX_BYTES);
-        }
-    }
-
-    private void list(List<?> list, Fields to, int depth) {
-        to.u8(LIST);
-        to.varint(list.size());
-        for (Object each : list) write(each, Object.class, to, depth + 1);
+    private static Fields tagged(int tag, Fields to) {
+        to.u8(tag);
+        return to;
     }
 
     private void array(Object array, Fields to, int depth) {
-        to.u8(LIST);
         int length = Array.getLength(array);
-        to.varint(length);
+        tagged(LIST, to).varint(length);
         for (int i = 0; i < length; i++) write(Array.get(array, i), Object.class, to, depth + 1);
     }
 
+    private void list(List<?> list, Fields to, int depth) {
+        tagged(LIST, to).varint(list.size());
+        for (Object each : list) write(each, Object.class, to, depth + 1);
+    }
+
     private void map(Map<?, ?> map, Fields to, int depth) {
+        BiConsumer<Map.Entry<?, ?>, Fields> pair = (each, into) -> {
+            write(each.getKey(), Object.class, into, depth + 1);
+            write(each.getValue(), Object.class, into, depth + 1);
+        };
         if (map instanceof SortedMap || map instanceof LinkedHashMap) {
-            to.u8(MAP);
-            to.varint(map.size());
-            for (Map.Entry<?, ?> each : map.entrySet()) {
-                write(each.getKey(), Object.class, to, depth + 1);
-                write(each.getValue(), Object.class, to, depth + 1);
-            }
-        } else unordered(map.entrySet(), MAP, to, depth);
+            tagged(MAP, to).varint(map.size());
+            for (Map.Entry<?, ?> each : map.entrySet()) pair.accept(each, to);
+        } else unordered(MAP, map.entrySet(), pair, to);
     }
 
     // Unordered sets and maps iterate differently in each JVM, so sort the elements by their bytes.
-    private void unordered(Set<?> set, int tag, Fields to, int depth) {
-        byte[][] each = new byte[set.size()][];
-        int count = 0;
-        for (Object element : set) {
+    private static <T> void unordered(int tag, Set<T> set, BiConsumer<? super T, Fields> writer, Fields to) {
+        List<byte[]> encoded = new ArrayList<>();
+        for (T each : set) {
             Fields one = Fields.growing();
-            if (tag == MAP && element instanceof Map.Entry<?, ?> entry) {
-                write(entry.getKey(), Object.class, one, depth + 1);
-                write(entry.getValue(), Object.class, one, depth + 1);
-            } else write(element, Object.class, one, depth + 1);
-            each[count++] = one.done();
+            writer.accept(each, one);
+            encoded.add(one.done());
         }
-        Arrays.sort(each, Arrays::compareUnsigned);
-        to.u8(tag);
-        to.varint(count);
-        for (byte[] bytes : each) to.raw(bytes, bytes.length);
+        encoded.sort(Arrays::compareUnsigned);
+        tagged(tag, to).varint(encoded.size());
+        for (byte[] bytes : encoded) to.raw(bytes, bytes.length);
     }
 
-    private void made(Record value, java.lang.reflect.Type declared, Fields to, int depth) {
+    private void made(Record value, Type declared, Fields to, int depth) {
         Class<?> type = value.getClass();
-        Shape shape = shapes.get(type);
-        if (shape == null) shapes.put(type, shape = new Shape(type));
+        RecordComponent[] all = components.computeIfAbsent(type, ValueWriter::opened);
         if (declared == type) to.u8(RECORD);
-        else {
-            to.u8(NAMED_RECORD);
-            to.text(type.getName(), 0, MAX_NAME);
+        else tagged(NAMED_RECORD, to).text(type.getName(), 0, MAX_NAME);
+        to.varint(all.length);
+        for (RecordComponent each : all) {
+            to.text(each.getName(), 0, MAX_NAME);
+            if (each.isAnnotationPresent(Secret.class)) secret(get(each, value), to);
+            else write(get(each, value), each.getGenericType(), to, depth + 1);
         }
-        to.varint(shape.names.length);
-        for (int i = 0; i < shape.names.length; i++) {
-            to.text(shape.names[i], 0, MAX_NAME);
-            Object component = shape.get(i, value);
-            if (shape.secret[i]) secret(component, to);
-            else write(component, shape.types[i], to, depth + 1);
+    }
+
+    private static RecordComponent[] opened(Class<?> type) {
+        RecordComponent[] all = type.getRecordComponents();
+        for (RecordComponent each : all)
+            if (!each.getAccessor().trySetAccessible())
+                throw new UnsupportedValueException(type.getName() + " is closed to other modules");
+        return all;
+    }
+
+    private static @Nullable Object get(RecordComponent component, Record from) {
+        try {
+            return component.getAccessor().invoke(from);
+        } catch (IllegalAccessException | InvocationTargetException closed) {
+            throw new UnsupportedValueException(
+                    from.getClass().getName() + "." + component.getName() + " cannot be read");
         }
     }
 
     private static void secret(@Nullable Object key, Fields to) {
         if (!(key instanceof byte[] bytes)) throw new UnsupportedValueException("a secret that is not bytes");
-        to.u8(SECRET);
         // The machine refuses a key of the wrong length, so only its length is kept.
-        boolean whole = bytes.length == KeyRing.KEY_BYTES;
-        to.varint(bytes.length);
-        to.i64(whole ? KeyRing.fingerprint(bytes) : 0);
+        tagged(SECRET, to).varint(bytes.length);
+        to.i64(bytes.length == KeyRing.KEY_BYTES ? KeyRing.fingerprint(bytes) : 0);
     }
 }

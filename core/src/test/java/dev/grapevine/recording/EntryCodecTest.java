@@ -151,7 +151,7 @@ class EntryCodecTest {
     private static Command again(Command command, KeyFinder keys) {
         Fields sink = Fields.growing();
         new ValueWriter(false).write(command, sink);
-        return (Command) new ValueReader(keys).read(sink.written(), Command.class);
+        return new ValueReader(keys).read(sink.written(), Command.class);
     }
 
     @Test
@@ -163,7 +163,7 @@ class EntryCodecTest {
             assertThat(handled.input()).isEqualTo(inputs.get(i));
             assertThat(handled.nowNanos()).isEqualTo(i * 1_000L);
             String thrown = i == 5 ? IllegalStateException.class.getName() : null;
-            assertThat(handled.outcome()).isEqualTo(new Outcome(new long[0], i - 3, thrown));
+            assertThat(handled.outcome()).usingRecursiveComparison().isEqualTo(new Outcome(new long[0], i - 3, thrown));
         }
         assertThat(entries.subList(inputs.size(), entries.size()))
                 .containsExactly(new Entry.Gap(17), new Entry.End(31));
