@@ -1,7 +1,5 @@
 package dev.grapevine.transfer;
 
-import java.util.Arrays;
-
 /**
  * Bytes with the hashes of their chunks, so that peers can fetch and check each chunk. Create it with {@link #of}. Do
  * not change the arrays.
@@ -26,11 +24,6 @@ public record Content(ContentId id, byte[] bytes, byte[] hashes) {
             System.arraycopy(hash, 0, hashes, ContentId.HASH_BYTES * i, hash.length);
         }
         return new Content(ContentId.of(bytes.length, hashes), bytes, hashes);
-    }
-
-    byte[] chunk(int index) {
-        int from = index * ContentId.CHUNK_BYTES;
-        return Arrays.copyOfRange(bytes, from, from + id.chunkBytes(index));
     }
 
     @Override

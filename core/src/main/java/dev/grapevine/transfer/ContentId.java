@@ -4,6 +4,7 @@ import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
@@ -48,6 +49,11 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
     /** Size of the chunk at {@code index}, bytes. */
     int chunkBytes(int index) {
         return Math.min(CHUNK_BYTES, sizeBytes - index * CHUNK_BYTES);
+    }
+
+    /** A copy of the chunk at {@code index} of this content's bytes. */
+    byte[] chunk(byte[] bytes, int index) {
+        return Arrays.copyOfRange(bytes, index * CHUNK_BYTES, index * CHUNK_BYTES + chunkBytes(index));
     }
 
     /** Passes the size as a varint and 32 bytes of hash. */

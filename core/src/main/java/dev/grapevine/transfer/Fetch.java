@@ -75,20 +75,13 @@ final class Fetch {
     }
 
     byte @Nullable [] chunk(int index) {
-        if (!here.get(index)) return null;
-        int from = index * ContentId.CHUNK_BYTES;
-        return Arrays.copyOfRange(bytes, from, from + id.chunkBytes(index));
+        return here.get(index) ? id.chunk(bytes, index) : null;
     }
 
-    boolean isComplete() {
-        return here.cardinality() == id.chunks();
-    }
-
-    /** The complete content. */
+    /** The content; null until it is complete. */
+    @Nullable
     Content content() {
-        byte[] all = hashes;
-        if (all == null || !isComplete()) throw new IllegalStateException(id + " is not complete");
-        return new Content(id, bytes, all);
+        return hashes == null || here.cardinality() < id.chunks() ? null : new Content(id, bytes, hashes);
     }
 
     /** Frees the memory. */

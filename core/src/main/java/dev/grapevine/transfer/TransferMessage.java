@@ -2,8 +2,6 @@ package dev.grapevine.transfer;
 
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.MalformedPacketException;
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Messages about contents. A protocol that fetches contents sends these inside its own messages. */
@@ -51,14 +49,5 @@ public sealed interface TransferMessage extends Encodable {
             }
             case Absent absent -> new Absent(id);
         };
-    }
-
-    /**
-     * Reads one message from the position of {@code from}.
-     *
-     * @throws MalformedPacketException if these bytes are no message
-     */
-    static TransferMessage decode(ByteBuffer from) {
-        return Examples.ALL.getFirst().pass(Fields.from(from));
     }
 }

@@ -72,12 +72,11 @@ public final class Transfers {
     private final long timeoutNanos;
     private final Map<ContentId, Fetch> fetches = new LinkedHashMap<>();
     private final Map<Asker, Owed> owed = new LinkedHashMap<>();
-    private final LinkedHashMap<Address, Long> suspects =
-            new LinkedHashMap<>(); // sent wrong bytes or nothing: asked last until then
+    // Peers that sent wrong bytes or nothing are asked last until then.
+    private final LinkedHashMap<Address, Long> suspects = new LinkedHashMap<>();
     private final Timers<ContentId> timers = new Timers<>();
     private final ArrayDeque<Effect> effects = new ArrayDeque<>();
     private long runningBytes;
-    private long wastedChunks;
     private long nowNanos;
 
     /**
@@ -276,18 +275,15 @@ public final class Transfers {
 
     private void onChunk(@Nullable Fetch fetch, Address from, Chunk chunk) {
         // A late chunk from an earlier holder is welcome if its hash is right.
-        if (fetch == null || fetch.needsHashes() || !fetch.running || fetch.here.get(chunk.index())) {
-            wastedChunks++;
-            return;
-        }
+        if (fetch == null || fetch.needsHashes() || !fetch.running || fetch.here.get(chunk.index())) return;
         if (!fetch.take(chunk.index(), chunk.bytes())) {
-            wastedChunks++;
             onFalseBytes(fetch, from);
             return;
         }
-        if (fetch.isComplete()) {
+        Content content = fetch.content();
+        if (content != null) {
             fetches.remove(fetch.id);
-            effects.add(new Effect.Arrived(fetch.content(), from));
+            effects.add(new Effect.Arrived(content, from));
             end(fetch);
         } else if (from.equals(fetch.holder)) {
             fetch.window = Math.min(WINDOW, 2 * fetch.window);
@@ -347,7 +343,8 @@ public final class Transfers {
         }
         if (of.hashes && asker.id().chunks() > 1) return 0; // without the hashes, the peer could not check a chunk
         for (int i = of.chunks.nextSetBit(0); i >= 0; i = of.chunks.nextSetBit(i + 1)) {
-            byte[] chunk = content != null ? content.chunk(i) : fetch != null ? fetch.chunk(i) : null;
+            byte[] chunk =
+                    content != null ? asker.id().chunk(content.bytes(), i) : fetch != null ? fetch.chunk(i) : null;
             if (chunk == null) continue;
             of.chunks.clear(i);
             of.untilNanos = nowNanos + timeoutNanos;
@@ -355,13 +352,6 @@ public final class Transfers {
             return Math.max(1, chunk.length);
         }
         return 0;
-    }
-
-    // ---- reading
-
-    /** Number of received chunks that were known, unwanted or wrong, since the start. */
-    public long wastedChunks() {
-        return wastedChunks;
     }
 
     /** Whether chunks of this content have just arrived, or peers wait for some. */

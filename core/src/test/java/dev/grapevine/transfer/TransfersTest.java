@@ -8,6 +8,7 @@ import dev.grapevine.transfer.TransferMessage.Absent;
 import dev.grapevine.transfer.TransferMessage.Ask;
 import dev.grapevine.transfer.TransferMessage.Chunk;
 import dev.grapevine.transfer.TransferMessage.Hashes;
+import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -152,7 +153,7 @@ class TransfersTest {
         ByteBuffer bytes = ByteBuffer.allocate(message.sizeBytes());
         message.encode(bytes);
         assertThat(bytes.hasRemaining()).as("the size of %s", message).isFalse();
-        return TransferMessage.decode(bytes.flip());
+        return decode(bytes.flip());
     }
 
     private static byte[] bytes(int size, long seed) {
@@ -205,7 +206,7 @@ class TransfersTest {
         net.fetch(0, content, 1, 2);
         net.run(1_000 * MS);
         net.assertHas(0, bytes);
-        assertThat(net.nodes.get(0).transfers.wastedChunks()).isEqualTo(1);
+        assertThat(net.chunksGiven).containsExactly(0, 1, content.id().chunks());
     }
 
     @Test
@@ -344,13 +345,17 @@ class TransfersTest {
                 for (int flips = random.nextInt(4); flips >= 0; flips--)
                     bytes[random.nextInt(Math.min(40, bytes.length))] = (byte) random.nextInt();
                 try {
-                    copy(TransferMessage.decode(ByteBuffer.wrap(bytes, 0, random.nextInt(bytes.length + 1))));
+                    copy(decode(ByteBuffer.wrap(bytes, 0, random.nextInt(bytes.length + 1))));
                 } catch (MalformedPacketException malformed) {
                     assertThat(malformed.getStackTrace()).isEmpty();
                 }
             }
         }
         ByteBuffer huge = ByteBuffer.wrap(new byte[] {4, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, 0x7F});
-        assertThatThrownBy(() -> TransferMessage.decode(huge)).isInstanceOf(MalformedPacketException.class);
+        assertThatThrownBy(() -> decode(huge)).isInstanceOf(MalformedPacketException.class);
+    }
+
+    private static TransferMessage decode(ByteBuffer from) {
+        return new Absent(ContentId.NONE).pass(Fields.from(from));
     }
 }
