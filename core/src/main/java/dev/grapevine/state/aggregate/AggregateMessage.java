@@ -24,7 +24,7 @@ public record AggregateMessage(
     /** Largest value and largest sum. Averages of such numbers can still be encoded. */
     static final double MAX_VALUE = 1e300;
 
-    private static final double MAX_SHARE = 1e30; // of nodes, and in a bucket
+    static final double MAX_SHARE = 1e30; // of nodes, and in a bucket
 
     @Override
     public AggregateMessage pass(Fields f) {
@@ -39,22 +39,9 @@ public record AggregateMessage(
                         f.f64(mass.count(), MAX_SHARE),
                         f.f64(mass.nodes(), MAX_SHARE),
                         f.f64(mass.weight(), MAX_SHARE),
-                        histogram(mass.histogram(), f)),
+                        mass.histogram().pass(f)),
                 f.f64(min, Double.POSITIVE_INFINITY),
                 f.f64(max, Double.POSITIVE_INFINITY));
-    }
-
-    /** For each bucket the distance of its key from the one before, and its share as a float. */
-    private static Histogram histogram(Histogram histogram, Fields f) {
-        Histogram passed = f.reads() ? new Histogram() : histogram;
-        int size = f.count(histogram.size(), Histogram.MAX_BUCKETS, 5);
-        for (int i = 0, before = 0; i < size; before = passed.key(i++)) {
-            long key = before + f.signed(f.reads() ? 0 : histogram.key(i) - before);
-            float share = Float.intBitsToFloat(f.i32(f.reads() ? 0 : Float.floatToIntBits((float) histogram.share(i))));
-            f.check((i == 0 || key > before) && key == (int) key && Math.abs(share) <= MAX_SHARE);
-            if (f.reads()) passed.add((int) key, share);
-        }
-        return passed;
     }
 
     /**
@@ -64,7 +51,7 @@ public record AggregateMessage(
      */
     public static AggregateMessage decode(ByteBuffer from) {
         Fields f = Fields.from(from);
-        AggregateMessage message = new AggregateMessage("", 0, false, 0, 0, Mass.ofNoValue(), 0, 0).pass(f);
+        AggregateMessage message = new AggregateMessage("", 0, false, 0, 0, Mass.NO_VALUE, 0, 0).pass(f);
         f.check(!from.hasRemaining());
         return message;
     }

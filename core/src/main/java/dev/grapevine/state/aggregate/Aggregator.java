@@ -6,6 +6,7 @@ import dev.grapevine.core.Timers;
 import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.wire.Wire;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,16 +52,17 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private static final int YOUNG = 3; // an epoch is young in its first third
 
     private sealed interface Timer {
-        record Cycle(String name) implements Timer {}
+        record Cycle(Aggregate aggregate) implements Timer {}
 
-        record Retry(String name, int sequence) implements Timer {}
+        record Retry(Aggregate aggregate, int sequence) implements Timer {}
     }
 
     private record Served(Address peer, int sequence) {}
 
     private record Offered(Address peer, AggregateMessage offer, int attempts) {}
 
-    private static final class Aggregate {
+    /** What this node has of one aggregate. */
+    static final class Aggregate {
         final String name;
 
         @Nullable
@@ -71,7 +73,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         int cycles;
         int sequence;
         long leader;
-        Mass mass = Mass.ofNoValue();
+        Mass mass = Mass.NO_VALUE;
         double min = Double.POSITIVE_INFINITY;
         double max = Double.NEGATIVE_INFINITY;
 
@@ -92,6 +94,23 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         void widen(AggregateMessage theirs) {
             min = Math.min(min, theirs.min());
             max = Math.max(max, theirs.max());
+        }
+
+        /** Adds this node's value to the sums, like that of a node that joins during an epoch. */
+        void count(double own) {
+            counted = true;
+            mass = mass.plus(Mass.of(own), 1);
+            min = Math.min(min, own);
+            max = Math.max(max, own);
+        }
+
+        /** Follows the smaller leader, and returns a peer's mass. The weight of a former leader counts on neither side. */
+        Mass meet(AggregateMessage theirs) {
+            if (theirs.leader() < leader) {
+                leader = theirs.leader();
+                mass = mass.withWeight(0);
+            }
+            return theirs.leader() == leader ? theirs.mass() : theirs.mass().withWeight(0);
         }
 
         boolean hasValues() {
@@ -118,8 +137,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private final int cyclesPerEpoch;
     private final RandomGenerator random;
-    private final Map<String, Aggregate> aggregates = new LinkedHashMap<>();
+    final Map<String, Aggregate> aggregates = new LinkedHashMap<>();
     private final Timers<Timer> timers = new Timers<>();
+    private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the present input
+    private long nowNanos;
 
     /** @param random for this node alone */
     public Aggregator(RandomGenerator random) {
@@ -136,72 +157,59 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         return timers.nextDeadlineNanos();
     }
 
-    /** The names of the aggregates that this node takes part in, oldest first. */
-    public List<String> names() {
-        return List.copyOf(aggregates.keySet());
-    }
-
-    /** The intermediate result of the present epoch; null if there is no such aggregate. */
-    public @Nullable AggregateResult current(String name) {
-        Aggregate aggregate = aggregates.get(name);
-        return aggregate == null ? null : aggregate.result();
-    }
-
-    /** The result of the last complete epoch; null if there was none. */
-    public @Nullable AggregateResult completed(String name) {
-        Aggregate aggregate = aggregates.get(name);
-        return aggregate == null ? null : aggregate.completed;
-    }
-
     @Override
     public void handle(
             Input<AggregateMessage, AggregateCommand> input, Moment moment, List<Effect<AggregateMessage>> effects) {
+        this.effects = effects;
+        nowNanos = moment.nowNanos();
         switch (input) {
-            case Input.Received(Address from, AggregateMessage message) ->
-                received(from, message, moment.nowNanos(), effects);
+            case Input.Received(Address from, AggregateMessage message) -> received(from, message);
             case Input.Commanded(long id, AggregateCommand command) ->
-                effects.add(new Effect.Answer<>(id, answer(command, moment.nowNanos())));
-            case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(moment, effects);
+                effects.add(new Effect.Answer<>(id, answer(command)));
+            case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(moment);
             default -> {} // peers are drawn when they are needed, and each epoch starts afresh
         }
     }
 
-    private Object answer(AggregateCommand command, long nowNanos) {
+    private Object answer(AggregateCommand command) {
         switch (command) {
             case AggregateCommand.Contribute(String name, double value) -> {
                 if (!(Math.abs(value) <= AggregateMessage.MAX_VALUE))
                     throw new IllegalArgumentException("a value must be a finite number up to 1e300, not " + value);
-                contribute(name, value, nowNanos);
+                contribute(name, value);
             }
             case AggregateCommand.Withdraw(String name) -> {
                 Aggregate aggregate = aggregates.get(name);
                 if (aggregate != null) aggregate.value = null;
             }
             case AggregateCommand.Read(String name) -> {
-                AggregateResult result = completed(name);
-                if (result == null) result = current(name);
-                if (result == null)
+                Aggregate aggregate = aggregates.get(name);
+                if (aggregate == null)
                     throw new IllegalArgumentException("this node knows of no member with a value of " + name);
-                return result;
+                return aggregate.completed == null ? aggregate.result() : aggregate.completed;
             }
         }
         return true;
     }
 
-    private void tick(Moment moment, List<Effect<AggregateMessage>> effects) {
-        for (Timer due; (due = timers.pollDue(moment.nowNanos())) != null; ) {
+    private void tick(Moment moment) {
+        for (Timer due; (due = timers.pollDue(nowNanos)) != null; ) {
             switch (due) {
-                case Timer.Cycle(String name) -> cycle(aggregates.get(name), moment, effects);
-                case Timer.Retry(String name, int sequence) -> retry(name, sequence, moment.nowNanos(), effects);
+                case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, moment);
+                case Timer.Retry(Aggregate aggregate, int sequence) -> {
+                    Offered offered = aggregate.offered.remove(sequence);
+                    if (offered != null && offered.attempts() < ATTEMPTS)
+                        offer(aggregate, new Offered(offered.peer(), offered.offer(), offered.attempts() + 1));
+                }
             }
         }
     }
 
-    private void contribute(String name, double value, long nowNanos) {
+    private void contribute(String name, double value) {
         Aggregate known = aggregates.get(name);
         if (known != null) {
             known.value = value;
-            if (!known.counted && YOUNG * known.cycles <= cyclesPerEpoch) count(known, value);
+            if (!known.counted && YOUNG * known.cycles <= cyclesPerEpoch) known.count(value); // enough cycles remain
             return;
         }
         int bytes = Wire.utf8Size(name);
@@ -211,40 +219,32 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         if (aggregates.size() >= MAX_NAMES)
             throw new IllegalArgumentException(
                     "there are " + aggregates.size() + " aggregates already, the most allowed");
-        begin(new Aggregate(name), value, 1, nowNanos);
+        begin(new Aggregate(name), value, 1);
     }
 
-    // Only added to the sums, like the value of a node that joins during an epoch. Enough cycles remain to spread it.
-    private void count(Aggregate aggregate, double value) {
-        aggregate.counted = true;
-        aggregate.mass = aggregate.mass.plus(Mass.of(value).withoutNode(), 1);
-        aggregate.min = Math.min(aggregate.min, value);
-        aggregate.max = Math.max(aggregate.max, value);
-    }
-
-    private void begin(Aggregate aggregate, @Nullable Double value, long epoch, long nowNanos) {
+    private void begin(Aggregate aggregate, @Nullable Double value, long epoch) {
         aggregate.value = value;
         aggregates.put(aggregate.name, aggregate);
         restart(aggregate, epoch);
         // A random phase, so that nodes do not all send at the same moment.
-        timers.set(new Timer.Cycle(aggregate.name), nowNanos + random.nextLong(CYCLE_NANOS) + 1);
+        timers.set(new Timer.Cycle(aggregate), nowNanos + random.nextLong(CYCLE_NANOS) + 1);
     }
 
     private void restart(Aggregate aggregate, long epoch) {
-        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate.name, sequence));
+        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate, sequence));
         aggregate.offered.clear();
         aggregate.answered.clear();
         aggregate.epoch = epoch;
         aggregate.cycles = 0;
         aggregate.leader = random.nextLong() >>> 1;
-        Double value = aggregate.value;
-        aggregate.counted = value != null;
-        aggregate.mass = (value == null ? Mass.ofNoValue() : Mass.of(value)).withWeight(1);
-        aggregate.min = value == null ? Double.POSITIVE_INFINITY : value;
-        aggregate.max = value == null ? Double.NEGATIVE_INFINITY : value;
+        aggregate.counted = false;
+        aggregate.mass = Mass.NO_VALUE.withWeight(1);
+        aggregate.min = Double.POSITIVE_INFINITY;
+        aggregate.max = Double.NEGATIVE_INFINITY;
+        if (aggregate.value != null) aggregate.count(aggregate.value);
     }
 
-    private void complete(Aggregate aggregate, long next, List<Effect<AggregateMessage>> effects) {
+    private void complete(Aggregate aggregate, long next) {
         // A node that joined during the epoch has a result too, unless it joined too late to know much.
         if (2 * aggregate.cycles >= cyclesPerEpoch) {
             AggregateResult result = aggregate.result();
@@ -259,46 +259,36 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     }
 
     private void end(Aggregate aggregate) {
-        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate.name, sequence));
-        timers.cancel(new Timer.Cycle(aggregate.name));
+        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate, sequence));
+        timers.cancel(new Timer.Cycle(aggregate));
         aggregates.remove(aggregate.name);
     }
 
-    private void cycle(@Nullable Aggregate aggregate, Moment moment, List<Effect<AggregateMessage>> effects) {
-        if (aggregate == null) return;
-        timers.set(new Timer.Cycle(aggregate.name), moment.nowNanos() + CYCLE_NANOS);
-        if (aggregate.cycles >= cyclesPerEpoch)
-            complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH, effects);
+    private void cycle(Aggregate aggregate, Moment moment) {
+        timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
+        if (aggregate.cycles >= cyclesPerEpoch) complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;
-        for (Address peer : moment.sample(1)) offer(aggregate, peer, moment.nowNanos(), effects);
+        for (Address peer : moment.sample(1)) offer(aggregate, peer);
     }
 
-    private void offer(Aggregate aggregate, Address peer, long nowNanos, List<Effect<AggregateMessage>> effects) {
+    private void offer(Aggregate aggregate, Address peer) {
         aggregate.sequence = aggregate.sequence + 1 & Integer.MAX_VALUE;
         AggregateMessage offer = aggregate.share(false, aggregate.sequence, aggregate.mass);
         if (aggregate.offered.size() >= MAX_OFFERED) {
             int oldest = aggregate.offered.pollFirstEntry().getKey();
-            timers.cancel(new Timer.Retry(aggregate.name, oldest));
+            timers.cancel(new Timer.Retry(aggregate, oldest));
         }
-        offer(aggregate, new Offered(peer, offer, 1), nowNanos, effects);
+        offer(aggregate, new Offered(peer, offer, 1));
     }
 
-    private void offer(Aggregate aggregate, Offered offered, long nowNanos, List<Effect<AggregateMessage>> effects) {
+    private void offer(Aggregate aggregate, Offered offered) {
         aggregate.offered.put(offered.offer().sequence(), offered);
-        timers.set(new Timer.Retry(aggregate.name, offered.offer().sequence()), nowNanos + RETRY_NANOS);
+        timers.set(new Timer.Retry(aggregate, offered.offer().sequence()), nowNanos + RETRY_NANOS);
         effects.add(new Effect.Send<>(offered.peer(), offered.offer()));
     }
 
-    private void retry(String name, int sequence, long nowNanos, List<Effect<AggregateMessage>> effects) {
-        Aggregate aggregate = aggregates.get(name);
-        Offered offered = aggregate == null ? null : aggregate.offered.remove(sequence);
-        if (aggregate == null || offered == null || offered.attempts() >= ATTEMPTS) return;
-        offer(aggregate, new Offered(offered.peer(), offered.offer(), offered.attempts() + 1), nowNanos, effects);
-    }
-
-    private void received(
-            Address from, AggregateMessage message, long nowNanos, List<Effect<AggregateMessage>> effects) {
+    private void received(Address from, AggregateMessage message) {
         Aggregate aggregate = aggregates.get(message.name());
         if (message.isFlow()) {
             if (aggregate != null && message.epoch() == aggregate.epoch) flowed(aggregate, from, message);
@@ -308,14 +298,14 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             // Another node has a value of a new name: take part without a value.
             if (message.min() > message.max() || aggregates.size() >= MAX_NAMES) return;
             aggregate = new Aggregate(message.name());
-            begin(aggregate, null, message.epoch(), nowNanos);
+            begin(aggregate, null, message.epoch());
         }
         if (isNewer(aggregate.epoch, message.epoch())) {
-            offer(aggregate, from, nowNanos, effects); // that epoch has ended, and the peer begins this one
+            offer(aggregate, from); // that epoch has ended, and the peer begins this one
             return;
         }
-        if (isNewer(message.epoch(), aggregate.epoch)) complete(aggregate, message.epoch(), effects);
-        if (aggregates.containsKey(message.name())) answer(aggregate, from, message, effects);
+        if (isNewer(message.epoch(), aggregate.epoch)) complete(aggregate, message.epoch());
+        if (aggregates.containsKey(message.name())) respond(aggregate, from, message);
     }
 
     /** Compares epochs in a circle (RFC 1982), so that there is always a next one, whatever a peer sends. */
@@ -324,13 +314,12 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         return ahead > 0 || ahead == Integer.MIN_VALUE && epoch > than;
     }
 
-    private void answer(
-            Aggregate aggregate, Address from, AggregateMessage offer, List<Effect<AggregateMessage>> effects) {
+    private void respond(Aggregate aggregate, Address from, AggregateMessage offer) {
         Served served = new Served(from, offer.sequence());
         AggregateMessage answer = aggregate.answered.get(served);
         if (answer == null) {
-            follow(aggregate, offer.leader());
-            Mass flow = aggregate.mass.flowFrom(counting(aggregate, offer));
+            Mass theirs = aggregate.meet(offer);
+            Mass flow = aggregate.mass.flowFrom(theirs);
             aggregate.mass = aggregate.mass.plus(flow, 1);
             answer = aggregate.share(true, offer.sequence(), flow);
             aggregate.widen(offer);
@@ -340,33 +329,13 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         effects.add(new Effect.Send<>(from, answer));
     }
 
-    // The weight of a former leader no longer counts on either side.
-    private static Mass counting(Aggregate aggregate, AggregateMessage theirs) {
-        return theirs.leader() == aggregate.leader
-                ? theirs.mass()
-                : theirs.mass().withWeight(0);
-    }
-
     private void flowed(Aggregate aggregate, Address from, AggregateMessage flow) {
         Offered offered = aggregate.offered.get(flow.sequence());
         if (offered == null || !offered.peer().equals(from)) return;
         aggregate.offered.remove(flow.sequence());
-        timers.cancel(new Timer.Retry(aggregate.name, flow.sequence()));
-        follow(aggregate, flow.leader());
-        aggregate.mass = aggregate.mass.plus(counting(aggregate, flow), -1);
+        timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
+        Mass moved = aggregate.meet(flow);
+        aggregate.mass = aggregate.mass.plus(moved, -1);
         aggregate.widen(flow);
-    }
-
-    private void follow(Aggregate aggregate, long leader) {
-        if (leader >= aggregate.leader) return;
-        aggregate.leader = leader;
-        aggregate.mass = aggregate.mass.withWeight(0);
-    }
-
-    /** The mass of this node, for tests of the invariants. */
-    @Nullable
-    Mass mass(String name) {
-        Aggregate aggregate = aggregates.get(name);
-        return aggregate == null ? null : aggregate.mass;
     }
 }

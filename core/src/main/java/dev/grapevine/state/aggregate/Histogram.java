@@ -1,9 +1,11 @@
 package dev.grapevine.state.aggregate;
 
 import dev.grapevine.core.AggregateResult;
+import dev.grapevine.wire.Fields;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 
 /**
  * A histogram with buckets of equal relative width (DDSketch: Masson, Rim, Lee, VLDB 2019), so that the error of a
@@ -12,8 +14,12 @@ import java.util.List;
  * quantiles less exact.
  *
  * <p>The key of a bucket is 0 for values nearer to 0 than 1e-9, and grows with the value.
+ *
+ * @param keys of the buckets, ascending
+ * @param shares of the buckets; they may be negative. Nobody changes these arrays
  */
-public final class Histogram {
+public record Histogram(int[] keys, double[] shares) {
+    static final Histogram EMPTY = new Histogram(new int[0], new double[0]);
     static final int MAX_BUCKETS = 96;
 
     static final double ACCURACY = 0.02;
@@ -22,9 +28,9 @@ public final class Histogram {
     private static final double SMALLEST = 1e-9;
     private static final int OFFSET = 1 << 15; // above log_gamma(1e9), so that keys of positive values are positive
 
-    private int[] keys = new int[4]; // ascending
-    private double[] shares = new double[4];
-    private int size;
+    static Histogram of(double value) {
+        return new Histogram(new int[] {key(value)}, new double[] {1});
+    }
 
     /** The key of a value's bucket. */
     static int key(double value) {
@@ -41,67 +47,46 @@ public final class Histogram {
         return key > 0 ? magnitude : -magnitude;
     }
 
-    int size() {
-        return size;
-    }
-
-    int key(int at) {
-        return keys[at];
-    }
-
-    double share(int at) {
-        return shares[at];
-    }
-
-    /** Adds {@code share}, which may be negative, to a bucket. */
-    void add(int key, double share) {
-        int at = Arrays.binarySearch(keys, 0, size, key);
-        if (at >= 0) {
-            shares[at] += share;
-            return;
+    /** This plus {@code scale} times the other. */
+    Histogram plus(Histogram other, double scale) {
+        TreeMap<Integer, Double> sum = new TreeMap<>();
+        for (int i = 0; i < keys.length; i++) sum.put(keys[i], shares[i]);
+        for (int i = 0; i < other.keys.length; i++) {
+            sum.merge(other.keys[i], scale * other.shares[i], Double::sum);
+            if (sum.size() <= MAX_BUCKETS) continue;
+            double lowest = sum.pollFirstEntry().getValue();
+            sum.merge(sum.firstKey(), lowest, Double::sum);
         }
-        at = -at - 1;
-        if (size == keys.length) {
-            keys = Arrays.copyOf(keys, 2 * size);
-            shares = Arrays.copyOf(shares, 2 * size);
+        return new Histogram(
+                sum.keySet().stream().mapToInt(Integer::intValue).toArray(),
+                sum.values().stream().mapToDouble(Double::doubleValue).toArray());
+    }
+
+    /** Half of each share. Both sides of an exchange must apply the same numbers, so they are as precise as on the wire. */
+    Histogram half() {
+        return new Histogram(
+                keys, Arrays.stream(shares).map(share -> (float) (share / 2)).toArray());
+    }
+
+    /** Passes for each bucket the distance of its key from the one before, and its share as a float. */
+    Histogram pass(Fields f) {
+        int size = f.count(keys.length, MAX_BUCKETS, 5);
+        Histogram passed = f.reads() ? new Histogram(new int[size], new double[size]) : this;
+        for (int i = 0, before = 0; i < size; before = passed.keys[i++]) {
+            long key = before + f.signed(passed.keys[i] - before);
+            float share = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.shares[i])));
+            if (!f.reads()) continue;
+            f.check((i == 0 || key > before) && key == (int) key && Math.abs(share) <= AggregateMessage.MAX_SHARE);
+            passed.keys[i] = (int) key;
+            passed.shares[i] = share;
         }
-        System.arraycopy(keys, at, keys, at + 1, size - at);
-        System.arraycopy(shares, at, shares, at + 1, size - at);
-        keys[at] = key;
-        shares[at] = share;
-        size++;
-        if (size > MAX_BUCKETS) {
-            shares[1] += shares[0];
-            size--;
-            System.arraycopy(keys, 1, keys, 0, size);
-            System.arraycopy(shares, 1, shares, 0, size);
-        }
-    }
-
-    /** Adds {@code scale} times another histogram. */
-    void add(Histogram other, double scale) {
-        for (int i = 0; i < other.size; i++) add(other.keys[i], scale * other.shares[i]);
-    }
-
-    Histogram copy() {
-        Histogram copy = new Histogram();
-        copy.keys = keys.clone();
-        copy.shares = shares.clone();
-        copy.size = size;
-        return copy;
-    }
-
-    /** The same histogram with shares as precise as on the wire, four bytes each. */
-    Histogram rounded() {
-        Histogram rounded = copy();
-        for (int i = 0; i < size; i++) rounded.shares[i] = (float) shares[i];
-        return rounded;
+        return passed;
     }
 
     /** The buckets that are not empty, with values limited to {@code min} and {@code max}. */
     AggregateResult.Spread spread(double min, double max) {
         List<AggregateResult.Spread.Bucket> buckets = new ArrayList<>();
-        for (int i = 0; i < size; i++)
+        for (int i = 0; i < keys.length; i++)
             if (shares[i] > 0)
                 buckets.add(new AggregateResult.Spread.Bucket(Math.max(min, Math.min(max, value(keys[i]))), shares[i]));
         return new AggregateResult.Spread(buckets);

@@ -12,18 +12,11 @@ package dev.grapevine.state.aggregate;
  * @param histogram of values, with a share for each
  */
 public record Mass(double sum, double count, double nodes, double weight, Histogram histogram) {
+    static final Mass NO_VALUE = new Mass(0, 0, 1, 0, Histogram.EMPTY);
+
+    /** What a value adds to the mass of its node. */
     static Mass of(double value) {
-        Histogram histogram = new Histogram();
-        histogram.add(Histogram.key(value), 1);
-        return new Mass(value, 1, 1, 0, histogram);
-    }
-
-    static Mass ofNoValue() {
-        return new Mass(0, 0, 1, 0, new Histogram());
-    }
-
-    Mass withoutNode() {
-        return new Mass(sum, count, 0, weight, histogram);
+        return new Mass(value, 1, 0, 0, Histogram.of(value));
     }
 
     Mass withWeight(double weight) {
@@ -32,23 +25,22 @@ public record Mass(double sum, double count, double nodes, double weight, Histog
 
     /** This plus {@code scale} times the other. */
     Mass plus(Mass other, double scale) {
-        Histogram joined = histogram.copy();
-        joined.add(other.histogram, scale);
         return new Mass(
                 sum + scale * other.sum,
                 count + scale * other.count,
                 nodes + scale * other.nodes,
                 weight + scale * other.weight,
-                joined);
+                histogram.plus(other.histogram, scale));
     }
 
     /** The flow from the holder of {@code other} to the holder of this that makes both equal: half the difference. */
     Mass flowFrom(Mass other) {
         Mass difference = other.plus(this, -1);
-        Histogram half = new Histogram();
-        half.add(difference.histogram, 0.5);
-        // Both sides must apply exactly the same numbers, so round them to the precision of the wire.
         return new Mass(
-                difference.sum / 2, difference.count / 2, difference.nodes / 2, difference.weight / 2, half.rounded());
+                difference.sum / 2,
+                difference.count / 2,
+                difference.nodes / 2,
+                difference.weight / 2,
+                difference.histogram.half());
     }
 }

@@ -43,9 +43,9 @@ final class AggregateCluster {
     double error(double truth, ToDoubleFunction<AggregateResult> estimate) {
         double squares = 0;
         for (int i = 0; i < net.size(); i++) {
-            AggregateResult result = net.node(i).current(NAME);
-            if (result == null) throw new AssertionError("a node without " + NAME);
-            double off = estimate.applyAsDouble(result) - truth;
+            Aggregator.Aggregate aggregate = net.node(i).aggregates.get(NAME);
+            if (aggregate == null) throw new AssertionError("a node without " + NAME);
+            double off = estimate.applyAsDouble(aggregate.result()) - truth;
             squares += off * off;
         }
         return Math.sqrt(squares / net.size());

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AggregateCodecTest {
     private static AggregateMessage offer(SplittableRandom random) {
-        Mass mass = Mass.ofNoValue();
+        Mass mass = Mass.NO_VALUE;
         for (int i = 0; i < 200; i++) mass = mass.plus(Mass.of(random.nextDouble(-50, 50)), 0.25);
         return new AggregateMessage("load", 7, false, 300, 99, mass, -50, 50);
     }
@@ -36,7 +36,7 @@ class AggregateCodecTest {
         AggregateMessage read = AggregateMessage.decode(ByteBuffer.wrap(bytes));
         assertThat(bytes(read)).isEqualTo(bytes);
         assertThat(read.mass().sum()).isEqualTo(offer.mass().sum());
-        assertThat(read.mass().histogram().size()).isEqualTo(Histogram.MAX_BUCKETS);
+        assertThat(read.mass().histogram().keys().length).isEqualTo(Histogram.MAX_BUCKETS);
         assertThat(read.sequence()).isEqualTo(300);
         for (int cut = 0; cut < bytes.length; cut++) {
             byte[] prefix = Arrays.copyOf(bytes, cut);
@@ -72,7 +72,7 @@ class AggregateCodecTest {
             }
         }
         assertThat(understood).isGreaterThan(500);
-        assertThat(net.node(0).names()).hasSizeLessThanOrEqualTo(Aggregator.MAX_NAMES);
+        assertThat(net.node(0).aggregates.keySet()).hasSizeLessThanOrEqualTo(Aggregator.MAX_NAMES);
     }
 
     @ParameterizedTest(name = "{0}")

@@ -136,7 +136,7 @@ class AggregatorTest {
         assertThat(net.messages()).isEqualTo(messages);
         net.ask(9, new AggregateCommand.Contribute("load", 1)).result();
         net.run(3 * EPOCH);
-        for (int i = 0; i < 10; i++) assertThat(net.node(i).names()).containsExactly("load");
+        for (int i = 0; i < 10; i++) assertThat(net.node(i).aggregates.keySet()).containsExactly("load");
     }
 
     @Test
@@ -145,7 +145,7 @@ class AggregatorTest {
         values(cluster, 40);
         int idle = cluster.net.add();
         cluster.net.runUntil(EPOCH + 2 * SECOND);
-        AggregateResult result = cluster.net.node(idle).completed(NAME);
+        AggregateResult result = cluster.net.node(idle).aggregates.get(NAME).completed;
         assertThat(result).isNotNull();
         assertThat(result.nodes()).isCloseTo(41, within(0.05));
         assertThat(result.count()).isCloseTo(40, within(0.05));
@@ -170,11 +170,13 @@ class AggregatorTest {
         for (int i = 0; i < 2; i++) b.handle(new Input.Received<>(net.address(0), offer), net.moment(1), effects);
         assertThat(effects).hasSize(2);
         assertThat(effects.get(0)).isEqualTo(effects.get(1));
-        assertThat(b.mass(NAME).sum()).isEqualTo(15);
+        assertThat(b.aggregates.get(NAME).mass.sum()).isEqualTo(15);
         AggregateMessage flow = sent(effects.getFirst());
         for (int i = 0; i < 2; i++) a.handle(new Input.Received<>(net.address(1), flow), net.moment(0), effects);
-        assertThat(a.mass(NAME).sum()).isEqualTo(15);
-        assertThat(a.mass(NAME).weight() + b.mass(NAME).weight()).isEqualTo(1);
+        assertThat(a.aggregates.get(NAME).mass.sum()).isEqualTo(15);
+        assertThat(a.aggregates.get(NAME).mass.weight()
+                        + b.aggregates.get(NAME).mass.weight())
+                .isEqualTo(1);
     }
 
     private static AggregateMessage sent(Effect<AggregateMessage> effect) {
@@ -192,6 +194,6 @@ class AggregatorTest {
         for (String bad : new String[] {"", "x".repeat(65)})
             assertThat(net.ask(0, new AggregateCommand.Contribute(bad, 1)).refusal())
                     .contains("64");
-        assertThat(net.node(0).names()).isEmpty();
+        assertThat(net.node(0).aggregates.keySet()).isEmpty();
     }
 }
