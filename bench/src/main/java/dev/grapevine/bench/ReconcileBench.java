@@ -72,13 +72,11 @@ public final class ReconcileBench {
         }
         // Processor time, because other programs may run at the same time.
         long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-        List<Effect> effects = new ArrayList<>();
-        nodes.get(0).start(address(1), 0, effects);
-        perform(effects);
+
+        perform(nodes.get(0).start(address(1), 0));
         for (Sent next; (next = link.poll()) != null; ) {
-            effects.clear();
-            nodes.get(next.to()).received(address(1 - next.to()), next.message(), 0, effects);
-            perform(effects);
+
+            perform(nodes.get(next.to()).received(address(1 - next.to()), next.message(), 0));
         }
         long took = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
         if (sets.get(0).digest() != sets.get(1).digest())

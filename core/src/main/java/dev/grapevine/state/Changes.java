@@ -1,8 +1,7 @@
 package dev.grapevine.state;
 
-import java.util.Iterator;
+import dev.grapevine.state.StateEvent.Changed;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -12,16 +11,16 @@ import java.util.TreeMap;
  */
 final class Changes {
     private final StateReplica replica;
-    private final TreeMap<Origin, TreeMap<Long, StateStore.Change>> heldBack = new TreeMap<>();
+    private final TreeMap<Origin, TreeMap<Long, Changed>> heldBack = new TreeMap<>();
 
     Changes(StateReplica replica) {
         this.replica = replica;
     }
 
     void publish() {
-        List<StateStore.Change> changes = replica.store.changes();
+        List<Changed> changes = replica.store.shown.changes;
         if (changes.isEmpty() && heldBack.isEmpty()) return;
-        for (StateStore.Change each : changes) {
+        for (Changed each : changes) {
             for (Sibling sibling : each.after().siblings()) replica.clock.saw(sibling.stamp());
             if (each.key().isShared() || each.after().equals(Entry.ABSENT)) publish(each);
             else {
@@ -31,28 +30,24 @@ final class Changes {
             }
         }
         changes.clear();
-        for (Iterator<Map.Entry<Origin, TreeMap<Long, StateStore.Change>>> each =
-                        heldBack.entrySet().iterator();
-                each.hasNext(); ) {
-            Map.Entry<Origin, TreeMap<Long, StateStore.Change>> next = each.next();
-            long complete = replica.store.logs().of(next.getKey()).complete;
-            TreeMap<Long, StateStore.Change> waiting = next.getValue();
+        heldBack.forEach((facts, waiting) -> {
+            long complete = replica.store.logs.of(facts).complete;
             while (!waiting.isEmpty() && waiting.firstKey() <= complete)
                 publish(waiting.pollFirstEntry().getValue());
-            if (waiting.isEmpty()) each.remove();
-        }
+        });
+        heldBack.values().removeIf(TreeMap::isEmpty);
     }
 
     /** An owner's facts are about to be dropped, so no earlier change will arrive. Publishes the waiting ones. */
     void publishAll(Origin facts) {
         publish();
-        TreeMap<Long, StateStore.Change> waiting = heldBack.remove(facts);
+        TreeMap<Long, Changed> waiting = heldBack.remove(facts);
         if (waiting != null) waiting.values().forEach(this::publish);
     }
 
-    private void publish(StateStore.Change change) {
+    private void publish(Changed change) {
         if (!change.key().isShared() && isSame(change.before(), change.after())) return; // only restarted
-        replica.publish(new StateEvent.Changed(change.key(), change.before(), change.after()));
+        replica.publish(change);
     }
 
     private static boolean isSame(Entry before, Entry after) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the bytes of large values, each once for as long as an entry uses it, and lists the missing ones. */
@@ -13,23 +14,22 @@ final class Contents {
     private final List<ContentId> newlyMissing = new ArrayList<>();
     private long bytes;
 
-    private record Content(Value value, int uses) {}
-
-    Contents copy() {
-        Contents copy = new Contents();
-        copy.contents.putAll(contents);
-        copy.bytes = bytes;
-        return copy;
-    }
+    private record Content(Value value, int uses, int sharedUses) {}
 
     /** Bytes of all values in all entries, including small and missing ones. */
     long bytes() {
         return bytes;
     }
 
-    /** Whether any entry has a large value. */
-    boolean hasLarge() {
-        return !contents.isEmpty();
+    /** Whether a shared entry has this value. */
+    boolean isShared(ContentId id) {
+        Content content = contents.get(id);
+        return content != null && content.sharedUses() > 0;
+    }
+
+    /** All large values, including missing ones. */
+    Set<ContentId> ids() {
+        return contents.keySet();
     }
 
     /** A large value with its bytes; null if they are missing. */
@@ -40,27 +40,27 @@ final class Contents {
     }
 
     /** Counts the values that an entry gains and loses. */
-    void replaced(Entry before, Entry after) {
-        for (Sibling each : after.siblings()) use(each.value(), 1);
-        for (Sibling each : before.siblings()) use(each.value(), -1);
+    void replaced(StateKey key, Entry before, Entry after) {
+        for (Sibling each : after.siblings()) use(key, each.value(), 1);
+        for (Sibling each : before.siblings()) use(key, each.value(), -1);
     }
 
-    private void use(Value value, int by) {
+    private void use(StateKey key, Value value, int by) {
         bytes += (long) by * value.size();
         ContentId id = value.id();
         if (id == null) return;
-        Content before = contents.get(id);
-        if (before == null && !value.isPresent()) newlyMissing.add(id);
-        int uses = before == null ? by : before.uses() + by;
-        if (uses == 0) contents.remove(id);
-        else contents.put(id, new Content(before == null ? value : before.value(), uses));
+        if (!contents.containsKey(id) && !value.isPresent()) newlyMissing.add(id);
+        Content before = contents.getOrDefault(id, new Content(value, 0, 0));
+        int sharedUses = before.sharedUses() + (key.isShared() ? by : 0);
+        if (before.uses() + by == 0) contents.remove(id);
+        else contents.put(id, new Content(before.value(), before.uses() + by, sharedUses));
     }
 
     /** Adds the bytes of a missing value. Returns false if no entry waits for it. */
     boolean arrived(ContentId id, Value value) {
         Content content = contents.get(id);
         if (content == null || content.value().isPresent()) return false;
-        contents.put(id, new Content(value, content.uses()));
+        contents.put(id, new Content(value, content.uses(), content.sharedUses()));
         return true;
     }
 
@@ -71,11 +71,7 @@ final class Contents {
 
     /** All values whose bytes are missing. */
     List<ContentId> missing() {
-        List<ContentId> missing = new ArrayList<>();
-        contents.forEach((id, content) -> {
-            if (!content.value().isPresent()) missing.add(id);
-        });
-        return missing;
+        return ids().stream().filter(id -> get(id) == null).toList();
     }
 
     /** Values that became missing since the last call. */

@@ -34,15 +34,8 @@ public final class Context implements Composed {
 
     /** Several origins in ascending order. */
     static Context of(Map<Origin, Long> versions) {
-        long[] numbers = new long[versions.size()];
-        int i = 0;
-        for (long each : versions.values()) numbers[i++] = each;
-        return ofSorted(versions.keySet().toArray(new Origin[0]), numbers);
-    }
-
-    /** Both arrays must have the same length and be ascending by origin. The context keeps them without a copy. */
-    static Context ofSorted(Origin[] origins, long[] versions) {
-        return origins.length == 0 ? EMPTY : new Context(origins, versions);
+        long[] numbers = versions.values().stream().mapToLong(Long::longValue).toArray();
+        return new Context(versions.keySet().toArray(new Origin[0]), numbers);
     }
 
     /**
@@ -52,9 +45,9 @@ public final class Context implements Composed {
      */
     public static Context of(byte[] bytes) {
         try {
-            ByteBuffer from = ByteBuffer.wrap(bytes);
-            Context context = EMPTY.pass(Fields.from(from));
-            if (from.hasRemaining()) throw new IllegalArgumentException("these bytes are no context of a read");
+            Fields from = Fields.from(ByteBuffer.wrap(bytes));
+            Context context = EMPTY.pass(from);
+            from.check(!from.more(false));
             return context;
         } catch (MalformedPacketException e) {
             throw new IllegalArgumentException("these bytes are no context of a read", e);
@@ -120,9 +113,9 @@ public final class Context implements Composed {
         return get(origin) >= version;
     }
 
-    /** Whether this past includes all of {@code past}. */
-    boolean coversAll(Context past) {
-        for (int i = 0; i < past.size(); i++) if (!covers(past.origins[i], past.versions[i])) return false;
+    /** Whether all of this past is among those updates. */
+    boolean isIn(Entry.Seen seen) {
+        for (int i = 0; i < size(); i++) if (!seen.covers(origins[i], versions[i])) return false;
         return true;
     }
 

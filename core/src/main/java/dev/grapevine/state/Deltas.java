@@ -19,7 +19,7 @@ final class Deltas {
 
     private final StateReplica replica;
     private final StateStore store;
-    private final Map<Address, Owed> owed = new LinkedHashMap<>(); // peers that wait for our budget
+    private final LinkedHashMap<Address, Owed> owed = new LinkedHashMap<>(); // peers that wait for our budget
     private long incompleteNanos; // when the last incomplete delta arrived, 0 for never
     private boolean overfull;
 
@@ -60,7 +60,7 @@ final class Deltas {
     private void serve(Address to, Map<Long, Long> requests) {
         List<Wanted> wanted = new ArrayList<>(requests.size());
         for (Map.Entry<Long, Long> want : requests.entrySet()) {
-            OriginLog log = store.logs().get(want.getKey());
+            OriginLog log = store.logs.get(want.getKey());
             long has = want.getValue();
             if (log == null || log.clock <= has && !log.hasBeyond()) continue;
             if (has < log.collected) { // the peer learns that it missed removals
@@ -87,7 +87,7 @@ final class Deltas {
         List<Wanted> news = new ArrayList<>(2);
         boolean isSmall = true;
         for (Origin origin : List.of(replica.facts, replica.shared)) {
-            OriginLog log = store.logs().get(origin);
+            OriginLog log = store.logs.get(origin);
             if (log == null || log.clock == log.spread) continue;
             Wanted wanted = new Wanted(log, log.spread);
             isSmall &= wanted.pending() <= MOST_SPREAD;
@@ -121,11 +121,9 @@ final class Deltas {
 
     void serveOwed() {
         while (!owed.isEmpty() && !isShort()) {
-            Map.Entry<Address, Owed> first = owed.entrySet().iterator().next();
-            Address peer = first.getKey();
+            Map.Entry<Address, Owed> first = owed.pollFirstEntry();
             Owed each = first.getValue();
-            owed.remove(peer);
-            if (each.untilNanos() >= replica.nowNanos || owed.isEmpty()) serve(peer, each.requests());
+            if (each.untilNanos() >= replica.nowNanos || owed.isEmpty()) serve(first.getKey(), each.requests());
         }
     }
 
@@ -133,8 +131,8 @@ final class Deltas {
 
     void received(Address from, Delta delta) {
         long limit = replica.settings.maxBytes();
-        if (store.valueBytes() > 2 * limit) {
-            if (!overfull) replica.publish(new StateEvent.Overfull(store.valueBytes(), limit));
+        if (store.contents.bytes() > 2 * limit) {
+            if (!overfull) replica.publish(new StateEvent.Overfull(store.contents.bytes(), limit));
             overfull = true;
             return;
         }
@@ -153,7 +151,7 @@ final class Deltas {
                 replica.scuttlebutt.isStranger(origin);
                 continue;
             }
-            OriginLog log = store.logs().of(origin);
+            OriginLog log = store.logs.of(origin);
             long before = log.term();
             missed |= segment.forgotten() > log.complete;
             store.apply(segment, earlier);

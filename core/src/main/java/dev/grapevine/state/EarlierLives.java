@@ -37,8 +37,8 @@ final class EarlierLives {
                 continue;
             }
             each.remove();
-            replica.publish(
-                    new StateEvent.FactsDied(facts.node(), facts.life(), replica.store.hideFacts(facts.node())));
+            int hidden = replica.store.shown.hide(facts.node());
+            replica.publish(new StateEvent.FactsDied(facts.node(), facts.life(), hidden));
         }
         if (next != Long.MAX_VALUE) replica.timers.set(StateReplica.Timer.BURY, next);
     }
@@ -47,7 +47,7 @@ final class EarlierLives {
         Member now = replica.members.get(facts.node());
         if (now == null || now.generation() <= facts.life() || facts.node().equals(replica.facts.node()))
             return replica.nowNanos;
-        OriginLog log = replica.store.logs().get(new Origin(now.name(), now.generation(), false));
+        OriginLog log = replica.store.logs.get(new Origin(now.name(), now.generation(), false));
         if (log != null && log.complete > 0) return replica.nowNanos; // its stored facts only count once all are here
         long lastNanos = log == null ? endedNanos : Math.max(endedNanos, log.changedNanos);
         return lastNanos + PATIENCE_PERIODS * replica.settings.periodNanos();

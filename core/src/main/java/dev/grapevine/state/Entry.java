@@ -64,11 +64,6 @@ public record Entry(Context context, List<Sibling> siblings) {
         return siblings.isEmpty();
     }
 
-    /** Whether this is a tombstone, or its past names more than {@code spare} origins that its values do not need. */
-    boolean isForgettable(int spare) {
-        return siblings.isEmpty() && context.size() > 0 || context.size() > siblings.size() + spare;
-    }
-
     /** Whether this is just one write without a time, with this version. */
     boolean isOnly(long version) {
         Sibling only = only();
@@ -132,7 +127,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     /** Adds a write whose author saw {@code seen}. It replaces exactly the values covered by {@code seen}. */
     Entry written(Context seen, Sibling written) {
         List<Sibling> kept = new ArrayList<>(1);
-        for (Sibling each : siblings) if (!seen.covers(each.origin(), each.version())) kept.add(each);
+        for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
         insert(kept, written);
         return new Entry(context.join(seen).with(written.origin(), written.version()), List.copyOf(kept));
     }
@@ -140,7 +135,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     /** Removes exactly the values covered by {@code seen}. The removal has a version like a write. */
     Entry removed(Context seen, Origin origin, long version) {
         List<Sibling> kept = new ArrayList<>(0);
-        for (Sibling each : siblings) if (!seen.covers(each.origin(), each.version())) kept.add(each);
+        for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
         return new Entry(context.join(seen).with(origin, version), List.copyOf(kept));
     }
 
@@ -168,12 +163,9 @@ public record Entry(Context context, List<Sibling> siblings) {
      */
     Entry merge(Entry other, Seen seen) {
         List<Sibling> merged = new ArrayList<>(siblings.size() + other.siblings.size());
-        for (Sibling each : siblings)
-            if (other.has(each) || !other.context.covers(each.origin(), each.version())) merged.add(each);
+        for (Sibling each : siblings) if (other.has(each) || !each.isIn(other.context)) merged.add(each);
         for (Sibling each : other.siblings)
-            if (!has(each)
-                    && !context.covers(each.origin(), each.version())
-                    && !seen.covers(each.origin(), each.version())) insert(merged, each);
+            if (!has(each) && !each.isIn(context) && !seen.covers(each.origin(), each.version())) insert(merged, each);
         Context joined = context.join(other.context);
         if (joined.equals(context) && merged.equals(siblings)) return this;
         if (joined.equals(other.context) && merged.equals(other.siblings)) return other; // share the equal object
@@ -184,9 +176,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     Entry without(Entry theirs, Context cut) {
         List<Sibling> kept = new ArrayList<>(siblings.size());
         for (Sibling each : siblings)
-            if (theirs.has(each)
-                    || !cut.covers(each.origin(), each.version())
-                            && !theirs.context.covers(each.origin(), each.version())) kept.add(each);
+            if (theirs.has(each) || !each.isIn(cut) && !each.isIn(theirs.context)) kept.add(each);
         return kept.size() == siblings.size() ? this : new Entry(context, List.copyOf(kept));
     }
 
@@ -199,8 +189,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     }
 
     private boolean hides(Entry of, Entry other) {
-        for (Sibling each : of.siblings)
-            if (!has(each) && !other.context.covers(each.origin(), each.version())) return true;
+        for (Sibling each : of.siblings) if (!has(each) && !each.isIn(other.context)) return true;
         return false;
     }
 

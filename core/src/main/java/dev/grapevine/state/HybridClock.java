@@ -4,37 +4,27 @@ package dev.grapevine.state;
  * A hybrid logical clock (Kulkarni et al., 2014): wall-clock milliseconds in 48 bits and a counter in 16. A write that
  * saw another has a larger stamp, even if the clocks disagree.
  *
- * <p>The clock ignores stamps that are more than {@code maxDriftMillis} ahead, so that one bad clock does not carry the
+ * <p>The clock ignores stamps that are more than a minute ahead, so that one bad clock does not carry the
  * others away. The context of such a write still orders it after the writes that its author saw.
  */
-public final class HybridClock {
-    private final long maxDriftMillis;
+final class HybridClock {
+    private static final long MAX_DRIFT_MILLIS = 60_000;
+
     private long wallMillis;
     private long last;
 
-    /** @param maxDriftMillis how far a peer's stamp may be ahead of this node's clock, milliseconds, {@code >= 0} */
-    public HybridClock(long maxDriftMillis) {
-        this.maxDriftMillis = maxDriftMillis;
-    }
-
-    /** Sets the wall clock. */
-    public void wallClock(long epochMillis) {
+    void wallClock(long epochMillis) {
         wallMillis = Math.max(0, epochMillis) & (1L << 47) - 1;
     }
 
     /** A stamp larger than all earlier ones. */
-    public long next() {
+    long next() {
         last = Math.max(wallMillis << 16, last + 1);
         return last;
     }
 
     /** This node saw a stamp. Its own next stamps will be larger, unless the stamp is too far ahead. */
-    public void saw(long stamp) {
-        if (stamp > last && stamp >>> 16 <= wallMillis + maxDriftMillis) last = stamp;
-    }
-
-    /** The milliseconds of a stamp. */
-    public static long millisOf(long stamp) {
-        return stamp >>> 16;
+    void saw(long stamp) {
+        if (stamp > last && stamp >>> 16 <= wallMillis + MAX_DRIFT_MILLIS) last = stamp;
     }
 }

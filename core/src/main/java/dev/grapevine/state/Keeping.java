@@ -1,12 +1,11 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.StateStore.Saved;
+import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.transfer.ContentId;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -21,18 +20,15 @@ final class Keeping {
     private final StateStore store;
     private final String self;
     private final TreeSet<StateKey> changed = new TreeSet<>();
-    private final Map<ContentId, Content> contents = new HashMap<>(); // of shared entries; only looked up
+    private final Set<ContentId> storedContents = new HashSet<>(); // only looked up
     private final Set<ContentId> changedContents = new LinkedHashSet<>();
     private final Set<OriginLog> progress = new LinkedHashSet<>(); // perhaps not on the disk
-
-    private static final class Content {
-        int uses;
-        boolean stored;
-    }
+    private final List<Origin> forgotten = new ArrayList<>();
 
     Keeping(StateStore store, String self) {
         this.store = store;
         this.self = self;
+        store.logs.watch(progress::add, forgotten::add);
     }
 
     void replaced(StateKey key, Entry before, Entry after) {
@@ -41,41 +37,30 @@ final class Keeping {
                 && !after.isTombstone()
                 && after.context().size() < before.context().size()) return;
         if (key.isShared()) {
-            use(after, 1);
-            use(before, -1);
+            touch(after);
+            touch(before);
         }
         if (isKept(key)) changed.add(key);
     }
 
-    private void use(Entry entry, int by) {
+    private void touch(Entry entry) {
         for (Sibling each : entry.siblings()) {
             ContentId id = each.value().id();
-            if (id == null) continue;
-            contents.computeIfAbsent(id, none -> new Content()).uses += by;
-            changedContents.add(id);
+            if (id != null) changedContents.add(id);
         }
     }
 
     /** The empty store was filled from the disk, so nothing needs to be stored again. */
     void restored(Restoring disk) {
-        for (ContentId id : disk.contents()) {
-            contents.computeIfAbsent(id, none -> new Content()).stored = true;
-            changedContents.add(id); // remove it if no entry uses it
-        }
-        if (store.contents().hasLarge()) {
-            store.entries().forEach((key, shown) -> {
-                if (key.isShared() && !store.pending().containsKey(key)) use(shown, 1);
-            });
-            store.pending().forEach((key, known) -> {
-                if (key.isShared()) use(known, 1);
-            });
-        }
+        storedContents.addAll(disk.contents());
+        changedContents.addAll(disk.contents()); // remove those that no entry uses
+        changedContents.addAll(store.contents.ids());
         for (Origin origin : disk.origins()) {
-            OriginLog log = store.logs().of(origin);
+            OriginLog log = store.logs.of(origin);
             if (disk.isWhole()) log.stored();
             else {
                 log.storedComplete = -1; // the disk claims more than is true
-                store.logs().changed(log);
+                store.logs.changed(log);
             }
         }
     }
@@ -84,20 +69,13 @@ final class Keeping {
     StateEvent.@Nullable Keep changes() {
         List<Stored> items = new ArrayList<>();
         for (ContentId id : changedContents) {
-            Content content = contents.get(id);
-            if (content == null) continue;
-            Value value = store.contents().get(id);
-            if (content.uses == 0) {
-                contents.remove(id);
-                if (content.stored) items.add(new Stored(KeptCodec.key(id), null));
-            } else if (!content.stored && value != null) {
-                content.stored = true;
-                items.add(new Stored(KeptCodec.key(id), value.bytes()));
-            }
+            Value value = store.contents.get(id);
+            if (!store.contents.isShared(id)) {
+                if (storedContents.remove(id)) items.add(new Stored(KeptCodec.key(id), null));
+            } else if (value != null && storedContents.add(id)) items.add(new Stored(KeptCodec.key(id), value.bytes()));
         }
         changedContents.clear();
         for (StateKey key : changed) items.add(stored(key).get());
-        progress.addAll(store.logs().takeChanged());
         progress.removeIf(log -> {
             if (!log.origin.shared() || log.isStored()) return true;
             // The disk still has the forgotten pasts, until one of their entries changes.
@@ -107,21 +85,23 @@ final class Keeping {
             return true;
         });
         changed.clear();
-        for (Origin origin : store.logs().takeForgotten()) items.add(new Stored(KeptCodec.key(origin), null));
+        for (Origin origin : forgotten) items.add(new Stored(KeptCodec.key(origin), null));
+        forgotten.clear();
         return items.isEmpty() ? null : new StateEvent.Keep(items);
     }
 
     /** Everything that belongs on disk now. Other threads may call the suppliers, which encode it. */
     List<Supplier<Stored>> all() {
         List<Supplier<Stored>> items = new ArrayList<>();
-        contents.forEach((id, content) -> {
-            Value value = store.contents().get(id);
-            if (content.uses > 0 && value != null) items.add(() -> new Stored(KeptCodec.key(id), value.bytes()));
-        });
+        for (ContentId id : store.contents.ids()) {
+            Value value = store.contents.get(id);
+            if (value != null && store.contents.isShared(id))
+                items.add(() -> new Stored(KeptCodec.key(id), value.bytes()));
+        }
         for (StateKey key : store.entries().keySet()) if (isKept(key)) items.add(stored(key));
-        for (StateKey key : store.pending().keySet())
+        for (StateKey key : store.pending.keySet())
             if (isKept(key) && !store.entries().containsKey(key)) items.add(stored(key));
-        for (OriginLog log : store.logs().everything())
+        for (OriginLog log : store.logs.everything())
             if (log.origin.shared() && log.complete > 0) {
                 Stored progress = new Stored(KeptCodec.key(log.origin), KeptCodec.progress(log));
                 items.add(() -> progress);

@@ -1,6 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.StateStore.Saved;
+import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
@@ -33,10 +33,6 @@ final class KeptCodec {
 
     private KeptCodec() {}
 
-    static byte kind(byte[] key) {
-        return key.length == 0 ? 0 : key[0];
-    }
-
     static byte[] key(StateKey key) {
         if (key.isShared()) return bytes(ENTRY, out -> key.pass(out, ""));
         byte[] name = key.name().getBytes(StandardCharsets.UTF_8);
@@ -58,8 +54,8 @@ final class KeptCodec {
         return out.done();
     }
 
-    private static ByteBuffer after(byte[] key) {
-        return ByteBuffer.wrap(key).position(Math.min(1, key.length));
+    private static Fields after(byte[] key) {
+        return Fields.from(ByteBuffer.wrap(key).position(1));
     }
 
     static String fact(byte[] key) {
@@ -67,11 +63,11 @@ final class KeptCodec {
     }
 
     static ContentId content(byte[] key) {
-        return ContentId.NONE.pass(Fields.from(after(key)));
+        return ContentId.NONE.pass(after(key));
     }
 
     static Origin origin(byte[] key) {
-        return Origin.writer(Wire.i64(after(key)));
+        return Origin.writer(after(key).i64(0));
     }
 
     static byte[] progress(OriginLog log) {
@@ -116,8 +112,11 @@ final class KeptCodec {
         Entry known = before.known().pass(Fields.from(from), name);
         Entry shown = known.isWhole() ? known : Entry.ABSENT;
         if (from.hasRemaining() && !known.isWhole())
-            shown = Entry.ABSENT.pass(Fields.from(from), name).filled(id -> bytes(id, from));
-        if (from.hasRemaining()) throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
+            shown = Entry.ABSENT
+                    .pass(Fields.from(from), name)
+                    .filled(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
+        if (from.hasRemaining() || !shown.isWhole())
+            throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
         return new Saved(name, known, shown);
     }
 
@@ -175,11 +174,5 @@ final class KeptCodec {
         long number = 0;
         for (int at = end - 1; at >= from; at--) number = number << 7 | bytes[at] & 0x7F;
         return number;
-    }
-
-    private static Value bytes(ContentId id, ByteBuffer from) {
-        byte[] bytes = Wire.bytes(from, Value.MAX_BYTES);
-        if (bytes.length != id.sizeBytes()) throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
-        return Value.absent(id).with(bytes);
     }
 }

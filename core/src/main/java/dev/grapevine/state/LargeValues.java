@@ -25,12 +25,10 @@ final class LargeValues implements Transfers.Owner {
     private final Transfers transfers;
     private final Map<ContentId, Missing> missing = new LinkedHashMap<>();
 
-    private static final class Missing {
-        final Set<Address> without = new HashSet<>(); // peers that reported since then that they lack it
-        long sinceNanos;
-
+    /** @param without the peers that reported since then that they lack the value */
+    private record Missing(long sinceNanos, Set<Address> without) {
         Missing(long nowNanos) {
-            sinceNanos = nowNanos;
+            this(nowNanos, new HashSet<>());
         }
     }
 
@@ -43,7 +41,7 @@ final class LargeValues implements Transfers.Owner {
 
     @Override
     public @Nullable Content held(ContentId id) {
-        Value value = replica.store.contents().get(id);
+        Value value = replica.store.contents.get(id);
         return value == null ? null : value.content();
     }
 
@@ -60,19 +58,22 @@ final class LargeValues implements Transfers.Owner {
 
     /** Fetches the values that became missing with the last message. */
     void fetch(Address from) {
-        for (ContentId id : replica.store.contents().newlyMissing()) fetch(id, from);
+        for (ContentId id : replica.store.contents.newlyMissing()) fetch(id, from);
     }
 
-    private void fetch(ContentId id, Address from) {
+    private void fetch(ContentId id, @Nullable Address from) {
         missing.computeIfAbsent(id, none -> new Missing(replica.nowNanos));
-        transfers.fetch(id, from, replica.nowNanos);
-        if (!replica.timers.isSet(StateReplica.Timer.SEARCH))
-            replica.timers.set(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.periodNanos());
+        if (from != null) transfers.fetch(id, from, replica.nowNanos);
+        searchSoon();
+    }
+
+    private void searchSoon() {
+        replica.setIfUnset(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.periodNanos());
     }
 
     /** Names a further peer for each missing value, ends transfers that no entry needs, and gives up lost values. */
     void search() {
-        Set<ContentId> needed = new HashSet<>(replica.store.contents().missing());
+        Set<ContentId> needed = new HashSet<>(replica.store.contents.missing());
         for (ContentId id : List.copyOf(missing.keySet())) {
             Missing since = missing.get(id);
             if (since != null && needed.contains(id) && isLost(id, since)) giveUp(id);
@@ -80,13 +81,8 @@ final class LargeValues implements Transfers.Owner {
             missing.remove(id);
             transfers.cancel(id, replica.nowNanos);
         }
-        for (ContentId id : replica.store.contents().missing()) {
-            Address peer = replica.randomPeer();
-            missing.computeIfAbsent(id, none -> new Missing(replica.nowNanos));
-            if (peer != null) transfers.fetch(id, peer, replica.nowNanos);
-        }
-        if (!missing.isEmpty())
-            replica.timers.set(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.periodNanos());
+        for (ContentId id : replica.store.contents.missing()) fetch(id, replica.randomPeer());
+        if (!missing.isEmpty()) searchSoon();
     }
 
     // Never while a member is unreachable: it may have the bytes on the other side of a partition.
@@ -102,12 +98,9 @@ final class LargeValues implements Transfers.Owner {
 
     private List<StateKey> waitingFor(ContentId id) {
         List<StateKey> keys = new ArrayList<>();
-        replica.store.pending().forEach((key, entry) -> {
-            for (Sibling each : entry.siblings())
-                if (!each.value().isPresent() && id.equals(each.value().id())) {
-                    keys.add(key);
-                    return;
-                }
+        replica.store.pending.forEach((key, entry) -> {
+            if (entry.siblings().stream()
+                    .anyMatch(each -> id.equals(each.value().id()))) keys.add(key);
         });
         return keys;
     }
@@ -131,10 +124,8 @@ final class LargeValues implements Transfers.Owner {
             return;
         }
         if (value != null && message instanceof TransferMessage.Absent) value.without.add(from);
-        if (value != null && message instanceof TransferMessage.Chunk) {
-            value.without.clear();
-            value.sinceNanos = replica.nowNanos;
-        }
+        if (value != null && message instanceof TransferMessage.Chunk)
+            missing.put(message.id(), new Missing(replica.nowNanos));
         transfers.received(from, message, replica.nowNanos);
     }
 

@@ -24,11 +24,9 @@ final class OriginLog {
     final Origin origin;
     private final TreeMap<Long, StateKey> slots = new TreeMap<>();
     private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // their slots are needed later
-    private NavigableMap<StateKey, Long> held =
-            Collections.emptyNavigableMap(); // keys whose large values are missing, with what was complete then
-
-    private NavigableMap<Long, Long> ahead =
-            Collections.emptyNavigableMap(); // ranges that were read before those below them
+    // Most logs never need these two maps.
+    private NavigableMap<StateKey, Long> held = Collections.emptyNavigableMap(); // see hold; what was complete then
+    private NavigableMap<Long, Long> ahead = Collections.emptyNavigableMap(); // ranges read before those below them
     private long beyond; // XOR of hashes of the slots above the clock
     long counted; // this log's part of the store's hash
 
@@ -45,23 +43,6 @@ final class OriginLog {
 
     OriginLog(Origin origin) {
         this.origin = origin;
-    }
-
-    OriginLog copy() {
-        OriginLog copy = new OriginLog(origin);
-        copy.slots.putAll(slots());
-        if (!held.isEmpty()) copy.held = new TreeMap<>(held);
-        if (!ahead.isEmpty()) copy.ahead = new TreeMap<>(ahead);
-        copy.beyond = beyond;
-        copy.counted = counted;
-        copy.clock = clock;
-        copy.need = need;
-        copy.complete = complete;
-        copy.collected = collected;
-        copy.changedNanos = changedNanos;
-        copy.ended = ended;
-        copy.restsSinceNanos = restsSinceNanos;
-        return copy;
     }
 
     private TreeMap<Long, StateKey> slots() {

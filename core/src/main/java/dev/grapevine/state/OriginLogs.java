@@ -5,51 +5,52 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The logs of all origins, and one hash over them. */
+/**
+ * The logs of all origins, and one hash over them.
+ *
+ * <p>A <em>past life</em> is a writer of shared entries whose process has ended and whose values were all replaced.
+ * Nobody needs its updates. A node only notes how far it knew them, to recognise old copies that a member brings back
+ * after a long absence.
+ */
 final class OriginLogs {
-    private static final long PAST_NANOS =
-            60_000_000_000L; // by then, all members have forgotten an ended process's past
+    private static final long PAST_NANOS = 60_000_000_000L; // by then, all members have forgotten an ended life's past
+    private static final int MOST_PAST_LIVES = 500;
+
+    private record PastLife(long complete, long collected) {}
 
     private final Map<Origin, OriginLog> logs = new LinkedHashMap<>();
     private final Map<Long, OriginLog> byHash = new HashMap<>(); // only looked up
-    private final List<Origin> forgotten = new ArrayList<>();
-    private PastLives past = new PastLives();
-    private final Set<OriginLog> changed = new LinkedHashSet<>(); // collected only if requested
-    private boolean isAsked;
+    private final LinkedHashMap<Long, PastLife> pastLives = new LinkedHashMap<>(); // by hash, oldest first
     private Predicate<Origin> isOver = origin -> false;
+    private Consumer<OriginLog> onChanged = log -> {};
+    private Consumer<Origin> onForgotten = origin -> {};
     private long hash;
     private int inUse;
 
-    OriginLogs copy() {
-        OriginLogs copy = new OriginLogs();
-        for (OriginLog log : logs.values()) copy.add(log.copy());
-        copy.past = past.copy();
-        copy.hash = hash;
-        copy.inUse = inUse;
-        return copy;
-    }
-
-    private OriginLog add(OriginLog log) {
-        logs.put(log.origin, log);
-        byHash.put(log.origin.hash(), log);
-        return log;
+    /** From now on, tells of each change of a log, and of each origin about which nothing is known any more. */
+    void watch(Consumer<OriginLog> onChanged, Consumer<Origin> onForgotten) {
+        this.onChanged = onChanged;
+        this.onForgotten = onForgotten;
     }
 
     /** The log of an origin, created if there is none. */
     OriginLog of(Origin origin) {
         OriginLog log = logs.get(origin);
         if (log != null) return log;
-        OriginLog past = origin.shared() ? past(origin.hash()) : null;
-        log = add(past == null ? new OriginLog(origin) : past);
+        log = get(origin); // a past life continues
+        if (log == null) log = new OriginLog(origin);
+        logs.put(origin, log);
+        byHash.put(origin.hash(), log);
         log.ended = isOver.test(origin);
         changed(log);
         return log;
@@ -64,7 +65,7 @@ final class OriginLogs {
      */
     List<OriginLog> judge(Collection<Origin> writers, Predicate<Origin> isOver) {
         this.isOver = isOver;
-        for (Origin each : writers) if (past.has(each.hash())) of(each); // it was away for long
+        for (Origin each : writers) if (pastLives.containsKey(each.hash())) of(each); // it was away for long
         List<OriginLog> ended = new ArrayList<>();
         for (OriginLog log : logs.values()) {
             boolean was = log.ended;
@@ -90,16 +91,22 @@ final class OriginLogs {
         return log == null ? past(originHash) : log;
     }
 
+    /** A new log that continues where a past life stopped; null if there is no such life. */
     private @Nullable OriginLog past(long originHash) {
-        OriginLog log = past.get(originHash);
-        if (log != null) log.ended = true;
+        PastLife life = pastLives.get(originHash);
+        if (life == null) return null;
+        OriginLog log = new OriginLog(Origin.writer(originHash));
+        log.completed(life.complete());
+        log.collected = life.collected();
+        log.ended = true;
+        log.stored();
         return log;
     }
 
     /** Whether an origin has been at rest for long, and this node knows it up to {@code version}. */
     boolean isPast(long originHash, long version) {
-        OriginLog log = byHash.containsKey(originHash) ? null : past.get(originHash);
-        return log != null && log.complete >= version;
+        PastLife life = byHash.containsKey(originHash) ? null : pastLives.get(originHash);
+        return life != null && life.complete() >= version;
     }
 
     /** The bytes of a large value that this key waited for are here, or no longer needed. */
@@ -118,8 +125,11 @@ final class OriginLogs {
             log.restsSinceNanos = log.isAtRest() ? Math.min(log.restsSinceNanos, nowNanos) : Long.MAX_VALUE;
             if (log.restsSinceNanos > nowNanos - patienceNanos) continue;
             remove(log.origin);
-            OriginLog oldest = log.clock == 0 ? log : past.add(log);
-            if (oldest != null && !byHash.containsKey(oldest.origin.hash())) forgotten.add(oldest.origin);
+            if (log.clock == 0) onForgotten.accept(log.origin);
+            else pastLives.put(log.origin.hash(), new PastLife(log.complete, log.collected));
+            if (pastLives.size() <= MOST_PAST_LIVES) continue;
+            long oldest = pastLives.pollFirstEntry().getKey();
+            if (!byHash.containsKey(oldest)) onForgotten.accept(Origin.writer(oldest));
         }
     }
 
@@ -140,14 +150,6 @@ final class OriginLogs {
         }
     }
 
-    /** Past lives about which this store has forgotten everything since the last call. */
-    List<Origin> takeForgotten() {
-        if (forgotten.isEmpty()) return List.of();
-        List<Origin> all = List.copyOf(forgotten);
-        forgotten.clear();
-        return all;
-    }
-
     boolean isOver(Origin origin) {
         OriginLog log = logs.get(origin);
         return log != null && log.ended;
@@ -160,8 +162,8 @@ final class OriginLogs {
 
     /** All logs, those of past lives first; to read only. */
     List<OriginLog> everything() {
-        List<OriginLog> all = past.all();
-        all.removeIf(log -> byHash.containsKey(log.origin.hash()));
+        List<OriginLog> all = new ArrayList<>();
+        for (long life : pastLives.keySet()) if (!byHash.containsKey(life)) all.add(Objects.requireNonNull(past(life)));
         all.addAll(logs.values());
         return all;
     }
@@ -187,20 +189,7 @@ final class OriginLogs {
         log.counted = log.term();
         hash ^= log.counted;
         if (log.counted != 0) inUse++;
-        if (isAsked) changed.add(log);
-    }
-
-    /** Collects changed logs for {@link #takeChanged} from now on. */
-    void rememberChanged() {
-        isAsked = true;
-    }
-
-    /** The logs that changed since the last call. */
-    List<OriginLog> takeChanged() {
-        if (changed.isEmpty()) return List.of();
-        List<OriginLog> all = List.copyOf(changed);
-        changed.clear();
-        return all;
+        onChanged.accept(log);
     }
 
     /** Removes a log and returns it; null if there is none. */

@@ -11,11 +11,13 @@ import dev.grapevine.state.reconcile.Reconciler;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -94,9 +96,9 @@ final class Repairs {
         restored();
     }
 
-    /** All entries came from the disk. Their ids are not needed at once. */
+    /** All entries came from the disk. Their ids, hashes and slots are made bit by bit, before a peer needs them. */
     void restored() {
-        store.pending().forEach((key, known) -> ids.put(known.id(key), key));
+        store.pending.forEach((key, known) -> ids.put(known.id(key), key));
         unlisted = store.entries().isEmpty() ? null : store.entries().firstKey();
         listNanos = replica.nowNanos + LIST_NANOS;
     }
@@ -133,9 +135,8 @@ final class Repairs {
         if (learning != null || replica.nowNanos < notBeforeNanos || replica.budget.left(replica.nowNanos) <= 0) return;
         list(Integer.MAX_VALUE);
         learning = new Learning(peer);
-        List<Effect> effects = new ArrayList<>();
-        reconciler.start(peer, replica.nowNanos, effects);
-        perform(effects);
+
+        perform(reconciler.start(peer, replica.nowNanos));
     }
 
     boolean isLearningFrom(Address peer) {
@@ -165,14 +166,14 @@ final class Repairs {
     private void request(Learning session, boolean others, long[] wanted, List<StateKey> keys) {
         session.changed.clear();
         session.deadlineNanos = replica.nowNanos + patienceNanos;
-        // The peer may have put writers aside that only differing entries name. It says on request how far it knows
+        // The peer may have put aside writers that only differing entries name. On request it says how far it knows
         // them.
         Context named = Context.EMPTY;
         for (StateKey key : session.onlyHere)
             named = named.join(store.known(key).context());
         for (StateKey key : keys) named = named.join(store.known(key).context());
         Context differs = named;
-        long[] old = store.logs().all().stream()
+        long[] old = store.logs.all().stream()
                 .filter(log -> log.origin.shared() && log.isOfUse() && (others || differs.get(log.origin) > 0))
                 .mapToLong(log -> log.origin.hash())
                 .toArray();
@@ -221,16 +222,10 @@ final class Repairs {
 
     // Keys that arrived from others meanwhile, with updates that the peer knew but may have replaced.
     private List<StateKey> arrivedMeanwhile(Learning session, Context seen) {
-        List<StateKey> arrivedMeanwhile = new ArrayList<>();
-        for (StateKey key : session.changed) {
-            if (session.received.containsKey(key) || session.onlyHere.contains(key)) continue;
-            for (Sibling each : store.known(key).siblings()) {
-                if (!seen.covers(each.origin(), each.version())) continue;
-                arrivedMeanwhile.add(key);
-                break;
-            }
-        }
-        return arrivedMeanwhile;
+        return session.changed.stream()
+                .filter(key -> !session.received.containsKey(key) && !session.onlyHere.contains(key))
+                .filter(key -> store.known(key).siblings().stream().anyMatch(each -> each.isIn(seen)))
+                .toList();
     }
 
     private void conclude(Learning session, Context seen, Finished finished) {
@@ -246,13 +241,13 @@ final class Repairs {
                         && !origin.equals(replica.facts)
                         && !origin.equals(replica.shared)),
                 finished.collected());
-        store.logs().aged(finished.ages(), replica.nowNanos);
+        store.logs.aged(finished.ages(), replica.nowNanos);
         pause(wasUnsure && isUnsure());
         replica.advanced();
     }
 
     private boolean isUnsure() {
-        for (OriginLog log : store.logs().all()) if (log.isUnsure()) return true;
+        for (OriginLog log : store.logs.all()) if (log.isUnsure()) return true;
         return false;
     }
 
@@ -273,14 +268,14 @@ final class Repairs {
         Teaching session = taught.get(new Comparing(from, fetch.exchange()));
         if (session == null || session.changed.size() > MAX_CHANGED) return; // the peer starts again after a while
         for (long each : fetch.old()) session.old.add(each);
-        store.logs().rest(replica.nowNanos);
+        store.logs.rest(replica.nowNanos);
         Set<Long> old = session.old;
         // A new node learns of all past lives, to recognise old copies of what they wrote.
         if (fetch.others() && fetch.ids().length == 0) {
             old = new HashSet<>();
-            for (OriginLog log : store.logs().everything()) old.add(log.origin.hash());
+            for (OriginLog log : store.logs.everything()) old.add(log.origin.hash());
         }
-        if (session.seen == null) session.seen = store.logs().vector(old, log -> log.complete);
+        if (session.seen == null) session.seen = store.logs.vector(old, log -> log.complete);
         session.queue.addAll(session.changed);
         session.changed.clear();
         session.queue.addAll(keys(fetch.others() ? ids.others(fetch.ids()) : fetch.ids()));
@@ -306,8 +301,8 @@ final class Repairs {
                     continue;
                 }
                 session.owesAnswer = false;
-                Context collected = store.logs().vector(session.old, log -> log.collected);
-                Context ages = store.logs().ages(replica.nowNanos);
+                Context collected = store.logs.vector(session.old, log -> log.collected);
+                Context ages = store.logs.ages(replica.nowNanos);
                 replica.send(peer, new Finished(exchange, session.given, session.lacking, seen, collected, ages), true);
             }
         }
@@ -331,9 +326,8 @@ final class Repairs {
 
     void received(Address from, ReconcileMessage message) {
         list(Integer.MAX_VALUE);
-        List<Effect> effects = new ArrayList<>();
-        reconciler.received(from, message, replica.nowNanos, effects);
-        perform(effects);
+
+        perform(reconciler.received(from, message, replica.nowNanos));
     }
 
     long nextDeadlineNanos() {
@@ -344,14 +338,11 @@ final class Repairs {
     void tick() {
         if (unlisted != null && replica.nowNanos >= listNanos) {
             list(LISTED_AT_ONCE);
-            store.index(LISTED_AT_ONCE);
+            store.shown.hash(LISTED_AT_ONCE);
+            for (OriginLog log : store.logs.all()) log.index(LISTED_AT_ONCE);
             listNanos = replica.nowNanos + LIST_NANOS;
         }
-        if (replica.nowNanos >= reconciler.nextDeadlineNanos()) {
-            List<Effect> effects = new ArrayList<>();
-            reconciler.tick(replica.nowNanos, effects);
-            perform(effects);
-        }
+        perform(reconciler.tick(replica.nowNanos));
         Learning session = learning;
         // If entries arrived, less will differ next time.
         if (session != null && replica.nowNanos >= session.deadlineNanos) pause(session.received.isEmpty());
@@ -371,11 +362,6 @@ final class Repairs {
     }
 
     private List<StateKey> keys(long[] of) {
-        List<StateKey> keys = new ArrayList<>(of.length);
-        for (long id : of) {
-            StateKey key = ids.get(id);
-            if (key != null) keys.add(key);
-        }
-        return keys;
+        return Arrays.stream(of).mapToObj(ids::get).filter(Objects::nonNull).toList();
     }
 }

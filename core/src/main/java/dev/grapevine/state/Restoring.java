@@ -1,6 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.state.StateStore.Saved;
+import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
@@ -9,13 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the pieces of state that {@link Keeping} stored for an earlier process of this node.
  *
  * <p>A node reads them when its JVM is cold. The JVM compiles a method after a few hundred calls, but a loop only after
- * 60,000 rounds. So all long loops here and in {@link StateStore#restore} are the same one, {@link List#forEach}.
+ * 60,000 rounds. So all long loops here and in {@link Snapshot#fill} are the same one, {@link List#forEach}.
  */
 final class Restoring {
     private final List<Saved> entries = new ArrayList<>();
@@ -31,7 +30,9 @@ final class Restoring {
         this.self = self;
     }
 
-    void add(List<Stored> items) {
+    /** @param isWhole whether the disk has lost nothing */
+    void add(List<Stored> items, boolean isWhole) {
+        whole &= isWhole;
         items.forEach(this::add);
     }
 
@@ -45,7 +46,7 @@ final class Restoring {
     }
 
     private void add(byte[] key, byte[] value) {
-        switch (KeptCodec.kind(key)) {
+        switch (key.length == 0 ? 0 : key[0]) {
             case KeptCodec.ENTRY -> {
                 last = KeptCodec.entry(key, value, last);
                 isFilled &= last.known().isWhole();
@@ -56,11 +57,6 @@ final class Restoring {
             case KeptCodec.PROGRESS -> progress.put(KeptCodec.origin(key), KeptCodec.progress(value));
             default -> whole = false;
         }
-    }
-
-    /** The disk has lost something. */
-    void missSomething() {
-        whole = false;
     }
 
     /**
@@ -80,20 +76,13 @@ final class Restoring {
     }
 
     /** The shared entries. */
-    StateStore.Snapshot snapshot() {
+    Snapshot snapshot() {
         if (!isFilled)
             entries.replaceAll(each -> {
-                Entry known = each.known().filled(this::value);
+                Entry known = each.known().filled(id -> Value.stored(id, contents.get(id)));
                 return new Saved(each.key(), known, known.isWhole() ? known : each.shown());
             });
-        return new StateStore.Snapshot(entries, vector(0), vector(1));
-    }
-
-    private @Nullable Value value(ContentId id) {
-        byte[] bytes = contents.get(id);
-        return bytes == null || bytes.length != id.sizeBytes()
-                ? null
-                : Value.absent(id).with(bytes);
+        return new Snapshot(entries, vector(0), vector(1));
     }
 
     private Context vector(int index) {
@@ -103,8 +92,10 @@ final class Restoring {
         return Context.of(versions);
     }
 
-    /** This node's own facts. */
-    List<Map.Entry<StateKey, Value>> facts() {
-        return facts;
+    /** Fills an empty store. This node's own facts get new versions of {@code own}. */
+    void fill(StateStore store, Origin own) {
+        for (Origin each : origins()) store.logs.of(each); // the oldest first
+        snapshot().fill(store);
+        new Snapshot(store.numberAnew(own, facts), Context.EMPTY, Context.EMPTY).fill(store);
     }
 }

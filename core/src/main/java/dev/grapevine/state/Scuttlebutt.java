@@ -38,7 +38,7 @@ final class Scuttlebutt {
 
     Scuttlebutt(StateReplica replica) {
         this.replica = replica;
-        logs = replica.store.logs();
+        logs = replica.store.logs;
     }
 
     // ---- hashes of everything, and recent changes ----

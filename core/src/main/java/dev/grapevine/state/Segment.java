@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import dev.grapevine.wire.Fields;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +26,12 @@ public record Segment(Origin origin, long from, long to, long need, long forgott
      * @param entry null if the same message has already sent it at the slot of another origin
      */
     public record Item(long version, StateKey key, @Nullable Entry entry) {
-        private static final Item EXAMPLE = new Item(1, StateKey.EXAMPLE, Entry.ABSENT);
+        private static final Item END = new Item(0, StateKey.EXAMPLE, Entry.ABSENT);
 
-        /** Passes an update of {@code writer} after the version {@code before}; null if a reader finds none. */
+        /** Passes an update of {@code writer} after the version {@code before}; null for the end of the items. */
         @Nullable
         Item pass(Fields f, Origin writer, long before) {
-            long step = f.varint(version - before, 0, Origin.MAX_VERSION - before);
+            long step = f.varint(Math.max(0, version - before), 0, Origin.MAX_VERSION - before);
             if (step == 0) return null;
             StateKey passed = key.pass(f, writer.node());
             Entry state = state(f, passed, writer, before + step);
@@ -64,25 +65,19 @@ public record Segment(Origin origin, long from, long to, long need, long forgott
     Segment pass(Fields f) {
         Origin by = origin.pass(f);
         long start = f.varint(from, 0, Origin.MAX_VERSION);
-        List<Item> all = f.reads() ? new ArrayList<>() : items;
+        List<Item> all = new ArrayList<>();
+        Iterator<Item> own = items.iterator();
         long before = start;
-        if (f.reads())
-            for (Item next; (next = Item.EXAMPLE.pass(f, by, before)) != null; before = next.version()) all.add(next);
-        else
-            for (Item each : items) {
-                each.pass(f, by, before);
-                before = each.version();
-            }
-        if (!f.reads()) {
-            end(f, to - from, need, forgotten);
-            return this;
+        for (Item next; (next = (own.hasNext() ? own.next() : Item.END).pass(f, by, before)) != null; ) {
+            all.add(next);
+            before = next.version();
         }
-        long end = start + f.varint(0L, 0, Origin.MAX_VERSION - start);
-        return new Segment(
-                by, start, end, f.varint(0L, 0, Origin.MAX_VERSION), f.varint(0L, 0, Origin.MAX_VERSION), all);
+        long end = start + f.varint(to - from, 0, Origin.MAX_VERSION - start);
+        long needed = f.varint(need, 0, Origin.MAX_VERSION);
+        return new Segment(by, start, end, needed, f.varint(forgotten, 0, Origin.MAX_VERSION), all);
     }
 
-    /** Writes what follows the items. */
+    /** Writes what follows the items, for {@link DeltaPacker}, which writes one item after another. */
     static void end(Fields out, long length, long need, long forgotten) {
         for (long each : new long[] {0, length, need, forgotten}) out.varint(each, 0, Origin.MAX_VERSION);
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.state;
 
+import dev.grapevine.state.StateEvent.Changed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,20 +13,11 @@ import java.util.TreeSet;
  */
 final class Shown {
     final TreeMap<StateKey, Entry> entries = new TreeMap<>();
-    final List<StateStore.Change> changes = new ArrayList<>(); // until somebody takes them
+    final List<Changed> changes = new ArrayList<>(); // until somebody takes them
     private final TreeSet<StateKey> inherited = new TreeSet<>(); // facts of ended processes
     private List<Map.Entry<StateKey, Entry>> unhashed = List.of(); // came from the disk
     private long contentHash; // without these
     private int live;
-
-    Shown copy() {
-        Shown copy = new Shown();
-        copy.entries.putAll(entries);
-        copy.inherited.addAll(inherited);
-        copy.contentHash = contentHash();
-        copy.live = live;
-        return copy;
-    }
 
     /** Number of keys with a value. */
     int size() {
@@ -64,10 +56,10 @@ final class Shown {
         if (before.hasValue() != after.hasValue()) live += after.hasValue() ? 1 : -1;
         if (before.siblings().equals(after.siblings())) return;
         contentHash ^= before.contentHash(key) ^ after.contentHash(key);
-        changes.add(new StateStore.Change(key, before, after));
+        changes.add(new Changed(key, before, after));
     }
 
-    /** Adds entries that are not here yet, ascending by key. Nobody has seen an earlier state, so this is no change. */
+    /** Adds entries that are not here yet, ascending by key.  */
     void fill(List<Map.Entry<StateKey, Entry>> all) {
         TreeMap<StateKey, Entry> few = new TreeMap<>(entries);
         entries.clear();

@@ -10,7 +10,7 @@ import java.util.Arrays;
  *
  * @param origin the origin that wrote it
  * @param version the origin's number for the write, {@code >= 1}
- * @param stamp hybrid logical clock of the write ({@link HybridClock}), 0 if none is kept
+ * @param stamp hybrid logical clock of the write  (milliseconds in the upper 48 bits), 0 if none is kept
  * @param value the written value
  */
 public record Sibling(Origin origin, long version, long stamp, Value value) implements Comparable<Sibling> {
@@ -27,6 +27,11 @@ public record Sibling(Origin origin, long version, long stamp, Value value) impl
         // A removal is a value only in last-writer-wins maps.
         f.check(time >= 0 && (kind < 2 || Spaces.isLatest(key)) && past.covers(by, number));
         return new Sibling(by, number, time, passed);
+    }
+
+    /** Whether that past includes this write. */
+    boolean isIn(Context past) {
+        return past.covers(origin, version);
     }
 
     boolean sameDot(Sibling other) {

@@ -39,7 +39,7 @@ public sealed interface StateCommand extends Command {
     /**
      * Returns stored {@link StateEvent.Keep} items to a new process, before all other inputs. May come in pieces. This
      * node writes its own facts again. If something is missing or unreadable, it compares all shared entries with those of
-     * others. Answered with {@code true}.
+     * others. Answered with {@code true}; refused if this node has entries already.
      *
      * @param whole whether the disk has lost nothing
      * @param more whether further pieces follow; all take effect with the last

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.Mark;
 import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.Roster;
+import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
@@ -54,7 +55,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     private static final long MAX_OUTRUN = 1L << 56; // leaves as many numbers again
     private static final long MAX_REST_NANOS = 60_000_000_000L;
-    private static final long MAX_DRIFT_MILLIS = 60_000;
     private static final int REPAIR_ROUNDS = 3;
 
     final StateSettings settings;
@@ -63,7 +63,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     final Timers<Timer> timers = new Timers<>();
     final ByteBudget budget;
     final FlowControl flow;
-    final HybridClock clock = new HybridClock(MAX_DRIFT_MILLIS);
+    final HybridClock clock = new HybridClock();
     final Scuttlebutt scuttlebutt;
     final Deltas deltas;
     final Repairs repairs;
@@ -86,7 +86,6 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private boolean started;
     private boolean hasWritten; // during this input
-    private boolean isRestoring;
     private long exchangeUntilNanos;
     private long outrunNanos = Long.MIN_VALUE / 2; // when this node last answered a false claim
     private long restNanos;
@@ -119,13 +118,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         repairs = new Repairs(this);
         removals = new Removals(this);
         earlierLives = new EarlierLives(this);
-        store.watch(this::replaced);
+        store.watcher = this::replaced;
     }
 
     /** Publishes {@link StateEvent.Keep} events from now on. */
     public void keep() {
         keeping = new Keeping(store, facts.node());
-        store.logs().rememberChanged();
     }
 
     /**
@@ -137,7 +135,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     private void replaced(StateKey key, Entry before, Entry after) {
-        if (!isRestoring) repairs.replaced(key, before, after);
+        repairs.replaced(key, before, after);
         removals.replaced(key, after);
         if (keeping != null) keeping.replaced(key, before, after);
     }
@@ -215,24 +213,19 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     private void restore(StateCommand.Restore piece) {
+        if (!store.entries().isEmpty() || !store.pending.isEmpty())
+            throw new IllegalArgumentException("stored state must return before this node has any other");
         Restoring all = restoring == null ? new Restoring(facts.node()) : restoring;
         restoring = piece.more() ? all : null;
-        all.add(piece.items());
-        if (!piece.whole()) all.missSomething();
+        all.add(piece.items(), piece.whole());
         if (piece.more()) return;
-        Keeping disk = keeping;
-        boolean isFirst = store.entries().isEmpty() && store.pending().isEmpty();
-        if (isFirst) keeping = null; // the disk already has all of it
-        isRestoring = isFirst;
-        for (Origin each : all.origins()) store.logs().of(each); // the oldest first
-        store.take(all.snapshot());
-        store.putAnew(facts, all.facts());
-        if (isRestoring) repairs.restored();
-        isRestoring = false;
-        keeping = disk;
-        if (isFirst) store.changes().clear(); // nobody has seen an earlier state
-        if (disk != null && isFirst) disk.restored(all);
-        store.logs().rest(nowNanos, 0); // a process may not live long enough to do that later
+        // The disk has all of it already, and the ids for comparisons are made later.
+        store.watcher = (key, before, after) -> removals.replaced(key, after);
+        all.fill(store, facts);
+        store.watcher = this::replaced;
+        repairs.restored();
+        if (keeping != null) keeping.restored(all);
+        store.logs.rest(nowNanos, 0); // a process may not live long enough to do that later
         watches.forget(Context.EMPTY);
         if (digest() != 0) advanced();
     }
@@ -253,7 +246,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
                     if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.periodNanos());
                 }
                 case HEARTBEAT -> {
-                    store.logs().rest(nowNanos);
+                    store.logs.rest(nowNanos);
                     compareIfStuck();
                     if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
                     timers.set(Timer.HEARTBEAT, nowNanos + settings.heartbeatNanos());
@@ -294,14 +287,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     // Starts a comparison if the rest of an incomplete delta does not arrive, for example because its sender is gone.
-    // If
-    // no member has the rest, it is lost.
+    // If no member has the rest, it is lost.
     private void compareIfStuck() {
-        for (OriginLog log : store.logs().all()) {
+        for (OriginLog log : store.logs.all()) {
             if (!deltas.isStuck(log)) continue;
             if (log.ended && removals.areAllHereSince(log.changedNanos)) {
                 log.completed(Math.max(log.last(), log.need));
-                store.logs().changed(log);
+                store.logs.changed(log);
                 advanced();
                 continue;
             }
@@ -311,9 +303,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         }
     }
 
+    void setIfUnset(Timer timer, long deadlineNanos) {
+        if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
+    }
+
     /** Something waits for the budget. */
     void serveSoon() {
-        if (!timers.isSet(Timer.SERVE)) timers.set(Timer.SERVE, Math.max(nowNanos + 1, budget.whenNanos(1)));
+        setIfUnset(Timer.SERVE, Math.max(nowNanos + 1, budget.whenNanos(1)));
     }
 
     // ---- members ----
@@ -352,7 +348,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             changes.publishAll(origin);
             earlierLives.ended(origin);
         }
-        store.judge(members.writers(), members::isOver);
+        store.garbage.judge(members);
         removals.membersChanged();
         watches.members(members.all());
         watches.forget(Context.EMPTY);
@@ -373,7 +369,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         Origin written = shared;
         shared = new Origin(before.node(), generation, true);
         store.renumber(written, shared);
-        store.putAnew(facts, own);
+        for (Saved each : store.numberAnew(facts, own))
+            store.replace(each.key(), store.known(each.key()), each.known());
         watches.renamed(before);
         if (!own.isEmpty()) wrote(facts);
         if (store.seen(shared) > 0) wrote(shared);
@@ -386,7 +383,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     boolean refutes(long origin, long version) {
         Origin own = origin == facts.hash() ? facts : shared;
         if (origin != own.hash()) return false;
-        OriginLog log = store.logs().get(own);
+        OriginLog log = store.logs.get(own);
         if (version <= (log == null ? 0 : log.clock)) return false;
         if (nowNanos - outrunNanos < restNanos) return true;
         boolean again = nowNanos - outrunNanos < 8 * Math.max(restNanos, settings.periodNanos());
@@ -442,7 +439,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** This node made an update. */
     void wrote(Origin origin) {
-        OriginLog log = store.logs().get(origin);
+        OriginLog log = store.logs.get(origin);
         if (log != null) log.changedNanos = nowNanos;
         hasWritten = true;
         watches.wrote(origin);
@@ -469,14 +466,14 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     @Override
     public List<Mark> marks() {
         List<Mark> marks = new ArrayList<>();
-        for (OriginLog log : store.logs().all())
+        for (OriginLog log : store.logs.all())
             if (log.seen() > 0) marks.add(new Mark(log.origin.hash(), 0, log.seen()));
         return marks;
     }
 
     @Override
     public boolean has(Mark mark) {
-        OriginLog log = store.logs().get(mark.source());
+        OriginLog log = store.logs.get(mark.source());
         return log != null && log.seen() >= mark.last();
     }
 
@@ -487,7 +484,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** Equal on nodes that have the same updates; 0 for none. */
     int digest() {
-        return Scuttlebutt.fold(store.vectorHash());
+        return Scuttlebutt.fold(store.logs.hash());
     }
 
     /** Equal on nodes that show the same values; 0 while nodes with the same updates may show others. */

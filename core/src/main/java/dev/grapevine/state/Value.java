@@ -40,10 +40,14 @@ public final class Value implements Composed {
      * @throws IllegalArgumentException if there are more than {@link #MAX_BYTES}
      */
     static Value of(byte[] bytes) {
+        checkSize(bytes);
+        return bytes.length <= INLINE_BYTES ? new Value(null, bytes) : of(Content.of(bytes));
+    }
+
+    static void checkSize(byte[] bytes) {
         if (bytes.length > MAX_BYTES)
             throw new IllegalArgumentException(
                     "the value has " + bytes.length + " bytes, the limit is " + MAX_BYTES + " (16 MiB)");
-        return bytes.length <= INLINE_BYTES ? new Value(null, bytes) : of(Content.of(bytes));
     }
 
     static Value of(Content content) {
@@ -57,11 +61,9 @@ public final class Value implements Composed {
         return new Value(id, null);
     }
 
-    /** The same large value with its bytes, which the caller has checked. */
-    Value with(byte[] known) {
-        if (known.length != size())
-            throw new IllegalArgumentException(known.length + " bytes are not those of a value of " + size());
-        return new Value(id, known);
+    /** A large value with bytes from the disk, which has checked them; null if their number is wrong. */
+    static @Nullable Value stored(ContentId id, byte @Nullable [] bytes) {
+        return bytes == null || bytes.length != id.sizeBytes() ? null : new Value(id, bytes);
     }
 
     /** The bytes; empty while {@link #isPresent} is false. Do not change them. */

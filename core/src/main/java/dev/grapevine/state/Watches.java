@@ -167,8 +167,7 @@ final class Watches {
     }
 
     private void soon() {
-        if (!replica.timers.isSet(StateReplica.Timer.GOSSIP))
-            replica.timers.set(StateReplica.Timer.GOSSIP, replica.nowNanos + replica.settings.periodNanos() / 4 + 1);
+        replica.setIfUnset(StateReplica.Timer.GOSSIP, replica.nowNanos + replica.settings.periodNanos() / 4 + 1);
     }
 
     /** Starts watches for awaited updates that have none. */
@@ -320,7 +319,7 @@ final class Watches {
     private void setOwnBit(Watch watch) {
         if (watch.bits.get(view.self())) return;
         for (Mark mark : watch.cut) {
-            OriginLog log = store.logs().get(mark.origin());
+            OriginLog log = store.logs.get(mark.origin());
             if (log == null || log.seen() < mark.version()) return;
         }
         watch.bits.set(view.self());
@@ -330,7 +329,7 @@ final class Watches {
     /** This node has seen more updates. */
     void advanced() {
         for (Watch watch : watches.values()) setOwnBit(watch);
-        if (store.hasForgettable() && !replica.timers.isSet(StateReplica.Timer.COLLECT)) {
+        if (!store.garbage.isEmpty() && !replica.timers.isSet(StateReplica.Timer.COLLECT)) {
             garbageSinceNanos = replica.nowNanos;
             replica.timers.set(StateReplica.Timer.COLLECT, replica.nowNanos + replica.settings.collectNanos());
         }
@@ -414,7 +413,7 @@ final class Watches {
      * the next ones do, each later than the one before.
      */
     void collectGarbage() {
-        if (!store.hasForgettable()) {
+        if (store.garbage.isEmpty()) {
             garbageSinceNanos = Long.MAX_VALUE;
             return;
         }
@@ -426,10 +425,10 @@ final class Watches {
         Watch running = collecting;
         if (running != null && watches.containsValue(running) && !view.isFull(running.bits)) {
             // If the cut names facts that have been dropped since, it will never be complete.
-            if (running.own.only(origin -> store.logs().get(origin) == null).size() == 0) return;
+            if (running.own.only(origin -> store.logs.get(origin) == null).size() == 0) return;
             watches.remove(running.id);
         }
-        Context cut = store.garbage(MAX_CUT);
+        Context cut = store.garbage.cut(MAX_CUT);
         if (cut.size() == 0) return;
         collecting = add(cut);
         soon();
@@ -438,7 +437,7 @@ final class Watches {
     private void collect(Watch watch) {
         Context cut = Context.EMPTY;
         for (Mark mark : watch.cut) {
-            OriginLog log = store.logs().get(mark.origin());
+            OriginLog log = store.logs.get(mark.origin());
             if (log != null) cut = cut.with(log.origin, mark.version());
         }
         forget(cut);
@@ -446,8 +445,8 @@ final class Watches {
 
     /** Forgets the pasts that all members have seen, and in any case the longest ones. */
     void forget(Context seenByAll) {
-        if (!store.hasForgettable()) return;
-        if (store.collect(seenByAll) + store.collectLongest(replica.members::isOver) > 0)
+        if (store.garbage.isEmpty()) return;
+        if (store.garbage.collect(seenByAll) + store.garbage.collectLongest(replica.members::isOver) > 0)
             garbageSinceNanos = replica.nowNanos;
     }
 }

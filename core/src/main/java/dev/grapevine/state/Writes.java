@@ -3,7 +3,6 @@ package dev.grapevine.state;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +13,7 @@ final class Writes {
     private static final int MAX_WAITING = 10_000;
 
     private final StateReplica replica;
-    private final Map<Object, Waiting> waiting = new LinkedHashMap<>();
-    private long anonymous;
+    private final LinkedHashMap<Object, Waiting> waiting = new LinkedHashMap<>();
 
     private static final class Waiting {
         final StateKey key;
@@ -41,7 +39,7 @@ final class Writes {
     void submit(long id, StateCommand.Write write) {
         check(write.key(), write.value());
         Context seen = write.seen() == null ? null : Context.of(write.seen());
-        Waiting each = enqueue(id, seen == null ? write.key() : (Object) anonymous++, write.key());
+        Waiting each = enqueue(id, seen == null ? write.key() : new Object(), write.key());
         each.value = write.value();
         each.seen = seen;
         each.stamped = write.stamped();
@@ -75,14 +73,12 @@ final class Writes {
         if (!key.isShared() && !key.owner().equals(replica.facts.node()))
             throw new IllegalArgumentException("only " + key.owner() + " itself can change its facts");
         if (value == null) return;
-        if (value.length > Value.MAX_BYTES)
-            throw new IllegalArgumentException(
-                    "the value has " + value.length + " bytes, the limit is " + Value.MAX_BYTES + " (16 MiB)");
+        Value.checkSize(value);
         Entry known = store.get(key);
         if ((known == null || !known.hasValue()) && store.size() >= settings.maxEntries())
             throw new IllegalArgumentException(
                     "there are " + store.size() + " keys, the limit is " + settings.maxEntries());
-        long bytes = store.valueBytes() + value.length;
+        long bytes = store.contents.bytes() + value.length;
         if (bytes > settings.maxBytes())
             throw new IllegalArgumentException("with " + value.length + " bytes more there would be " + bytes
                     + " bytes of values, the limit is " + settings.maxBytes());
@@ -95,9 +91,7 @@ final class Writes {
                 replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextNanos());
                 return;
             }
-            Waiting next = waiting.values().iterator().next();
-            waiting.values().remove(next);
-            make(next);
+            make(waiting.pollFirstEntry().getValue());
         }
     }
 

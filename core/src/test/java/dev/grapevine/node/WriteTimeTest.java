@@ -8,7 +8,6 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.HybridClock;
 import dev.grapevine.state.Spaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
@@ -31,6 +30,6 @@ class WriteTimeTest {
                 new Effects());
         Entry written = node.state().store().get(key);
         assertThat(written).isNotNull();
-        assertThat(HybridClock.millisOf(written.latest().stamp())).isEqualTo(1_700_000_000_900L);
+        assertThat(written.latest().stamp() >>> 16).isEqualTo(1_700_000_000_900L);
     }
 }

@@ -66,8 +66,8 @@ final class Chaos {
         cluster.duplicates = random.nextDouble() * 0.2;
         cluster.mostNanos = 1_000_000 + random.nextLong(2 * PERIOD);
         for (int i = 0; i < nodes; i++) cluster.driftMillis[i] = random.nextLong(200_000) - 100_000;
-        List<StateStore.Snapshot> disks = new ArrayList<>();
-        for (int i = 0; i < nodes; i++) disks.add(new StateStore().snapshot());
+        List<Snapshot> disks = new ArrayList<>();
+        for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
         for (int round = 0; round < rounds; round++) {
             for (int i = random.nextInt(4); i > 0; i--) write(cluster, 4);
             switch (random.nextInt(30)) {
@@ -78,12 +78,12 @@ final class Chaos {
                 case 6, 7, 8 -> {
                     int node = random.nextInt(nodes);
                     StateStore store = new StateStore(spare);
-                    if (random.nextBoolean()) store.restore(disks.get(node));
+                    if (random.nextBoolean()) disks.get(node).fill(store);
                     cluster.restart(node, store);
                 }
                 case 9, 10 -> {
                     int node = random.nextInt(nodes);
-                    disks.set(node, cluster.nodes[node].store().snapshot());
+                    disks.set(node, Stores.snapshot(cluster.nodes[node].store()));
                 }
                 default -> {}
             }

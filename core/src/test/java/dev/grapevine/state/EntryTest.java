@@ -97,8 +97,8 @@ class EntryTest {
 
     @Test
     void theLargestHybridTimeIsTheLatest() {
-        HybridClock slow = new HybridClock(60_000);
-        HybridClock fast = new HybridClock(60_000);
+        HybridClock slow = new HybridClock();
+        HybridClock fast = new HybridClock();
         slow.wallClock(1_000_000);
         fast.wallClock(1_030_000);
         long first = fast.next();

@@ -2,7 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.state.StateStore.Saved;
+import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.wire.MalformedPacketException;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ class KeptCodecTest {
                         KeptCodec.key(each.value().id()), each.value().bytes()));
         items.add(new Stored(KeptCodec.key(kept.key()), KeptCodec.value(kept)));
         Restoring disk = new Restoring("a");
-        disk.add(items);
+        disk.add(items, true);
         assertThat(disk.isWhole()).isTrue();
         return disk.snapshot().items().getFirst();
     }

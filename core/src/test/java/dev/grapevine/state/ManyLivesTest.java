@@ -41,7 +41,7 @@ class ManyLivesTest {
             if (life == LIVES)
                 for (int node = 0; node < 2; node++) {
                     assertThat(sizeBytes(node)).isLessThan(disk[node] + 200);
-                    assertThat(cluster.nodes[node].store().logs().all()).hasSizeLessThan(60);
+                    assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(60);
                 }
             if (life != 20 && life != LIVES) continue;
             assertThat(Counters.value(cluster.nodes[1].store(), "visits")).isEqualTo(life);

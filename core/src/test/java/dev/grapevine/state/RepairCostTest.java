@@ -2,8 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.state.StateStore.Saved;
-import dev.grapevine.state.StateStore.Snapshot;
+import dev.grapevine.state.Snapshot.Saved;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +50,7 @@ class RepairCostTest {
 
     private static StateStore store(Snapshot known) {
         StateStore store = new StateStore();
-        store.restore(known);
+        known.fill(store);
         return store;
     }
 

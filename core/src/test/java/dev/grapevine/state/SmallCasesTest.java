@@ -48,7 +48,7 @@ class SmallCasesTest {
 
         Case copy(String step) {
             Case copy = new Case(large);
-            for (int i = 0; i < NODES; i++) copy.stores[i] = stores[i].copy();
+            for (int i = 0; i < NODES; i++) copy.stores[i] = Stores.copy(stores[i], 0);
             replaced.forEach((dot, by) -> copy.replaced.put(dot, new HashSet<>(by)));
             copy.late = late;
             copy.writes = writes;
@@ -59,9 +59,9 @@ class SmallCasesTest {
         String state() {
             StringBuilder text = new StringBuilder();
             for (StateStore store : stores) {
-                text.append('|').append(dots(store.entries())).append(dots(store.pending()));
+                text.append('|').append(dots(store.entries())).append(dots(store.pending));
                 TreeSet<String> logs = new TreeSet<>();
-                for (OriginLog log : store.logs().all()) logs.add(log.toString());
+                for (OriginLog log : store.logs.all()) logs.add(log.toString());
                 text.append(logs);
             }
             text.append(late.to);
@@ -173,14 +173,14 @@ class SmallCasesTest {
                 take(received.late.deltas, received.stores[node]);
                 steps.add(received);
             }
-            if (!from.stores[node].pending().isEmpty()) {
+            if (!from.stores[node].pending.isEmpty()) {
                 Case arrived = from.copy(" n" + node + " gets the bytes");
                 fetch(arrived, node);
                 steps.add(arrived);
             }
-            if (from.stores[node].hasForgettable()) {
+            if (!from.stores[node].garbage.isEmpty()) {
                 Case collected = from.copy(" n" + node + ", which sees nobody else, forgets");
-                collected.stores[node].collect(from.stores[node].garbage(100));
+                collected.stores[node].garbage.collect(from.stores[node].garbage.cut(100));
                 steps.add(collected);
             }
         }
@@ -202,8 +202,8 @@ class SmallCasesTest {
     }
 
     private static void send(StateStore from, StateStore to, boolean whole) {
-        for (OriginLog log : from.logs().all()) {
-            OriginLog theirs = to.logs().get(log.origin);
+        for (OriginLog log : from.logs.all()) {
+            OriginLog theirs = to.logs.get(log.origin);
             long has = theirs == null ? 0 : theirs.clock;
             if (has >= log.collected || has >= log.clock) continue;
             compare(from, to);
@@ -214,8 +214,8 @@ class SmallCasesTest {
 
     private static List<Delta> pack(StateStore from, StateStore to, int messageBytes, int budgetBytes) {
         List<Wanted> wanted = new ArrayList<>();
-        for (OriginLog log : from.logs().all()) {
-            OriginLog theirs = to.logs().get(log.origin);
+        for (OriginLog log : from.logs.all()) {
+            OriginLog theirs = to.logs.get(log.origin);
             long has = theirs == null ? 0 : theirs.clock;
             if (log.clock > has || log.hasBeyond()) wanted.add(new Wanted(log, Math.min(has, log.clock)));
         }
@@ -234,7 +234,7 @@ class SmallCasesTest {
         for (Delta delta : deltas) {
             Set<StateKey> sent = new HashSet<>();
             for (Segment segment : delta.segments()) {
-                missed |= segment.forgotten() > to.logs().of(segment.origin()).complete;
+                missed |= segment.forgotten() > to.logs.of(segment.origin()).complete;
                 to.apply(segment, sent);
             }
         }
@@ -243,14 +243,14 @@ class SmallCasesTest {
 
     /** Applies what {@link Repairs} concludes from a comparison of all entries. */
     private static void compare(StateStore from, StateStore to) {
-        Context completed = from.logs().vector(Set.of(), log -> log.complete);
+        Context completed = from.logs.vector(Set.of(), log -> log.complete);
         TreeSet<StateKey> keys = new TreeSet<>();
         for (StateStore each : List.of(from, to)) {
             keys.addAll(each.entries().keySet());
-            keys.addAll(each.pending().keySet());
+            keys.addAll(each.pending.keySet());
         }
         for (StateKey key : keys) to.reset(key, withoutBytes(from.known(key)), completed);
-        to.resetDone(completed, from.logs().vector(Set.of(), log -> log.collected));
+        to.resetDone(completed, from.logs.vector(Set.of(), log -> log.collected));
     }
 
     private static Entry withoutBytes(Entry entry) {
@@ -264,15 +264,15 @@ class SmallCasesTest {
     }
 
     private static void fetch(Case at, int node) {
-        for (ContentId missing : at.stores[node].contents().missing())
+        for (ContentId missing : at.stores[node].contents.missing())
             for (StateStore each : at.stores) {
-                Value there = each.contents().get(missing);
+                Value there = each.contents.get(missing);
                 if (there != null) at.stores[node].arrived(missing, there);
             }
     }
 
     private static boolean unsure(StateStore store) {
-        for (OriginLog log : store.logs().all()) if (log.isUnsure()) return true;
+        for (OriginLog log : store.logs.all()) if (log.isUnsure()) return true;
         return false;
     }
 
@@ -283,10 +283,10 @@ class SmallCasesTest {
                     for (long by : at.replaced.getOrDefault(each, Set.of()))
                         if (store.seen(origin((int) (by / 1000))) >= by % 1000)
                             throw new AssertionError(each.origin() + ":" + each.version() + " came back:" + at.way);
-            for (Entry entry : store.pending().values())
+            for (Entry entry : store.pending.values())
                 for (Sibling each : entry.siblings())
                     for (long by : at.replaced.getOrDefault(each, Set.of()))
-                        if (store.logs().of(origin((int) (by / 1000))).complete >= by % 1000)
+                        if (store.logs.of(origin((int) (by / 1000))).complete >= by % 1000)
                             throw new AssertionError(
                                     each.origin() + ":" + each.version() + " is known again:" + at.way);
         }
@@ -304,7 +304,7 @@ class SmallCasesTest {
                 }
         check(at);
         for (StateStore store : at.stores)
-            if (store.contentHash() != at.stores[0].contentHash() || store.vectorHash() != at.stores[0].vectorHash())
+            if (store.contentHash() != at.stores[0].contentHash() || store.logs.hash() != at.stores[0].logs.hash())
                 throw new AssertionError("no agreement:" + from.way + "\n" + at.state());
     }
 }

@@ -326,13 +326,13 @@ final class StateCluster {
 
     private void check(int node) {
         StateStore store = nodes[node].store();
-        long now = Hash.join(store.vectorHash(), store.contentHash());
+        long now = Hash.join(store.logs.hash(), store.contentHash());
         if (now == checked[node]) return;
         checked[node] = now;
         String zombie = history.zombie(nodes[node].store());
         if (!zombie.isEmpty())
             throw new AssertionError("n" + (100 + node) + " at " + nowNanos + ": " + zombie + " "
-                    + nodes[node].store().describe());
+                    + nodes[node].store().logs.all());
     }
 
     private void perform(int node, Effect<StateMessage> effect) {

@@ -116,7 +116,7 @@ class StateClusterTest {
             if (round % 3 != 0) continue;
             int reborn = cluster.random().nextInt(5);
             StateStore disk = new StateStore();
-            disk.restore(cluster.nodes[reborn].store().snapshot());
+            Stores.snapshot(cluster.nodes[reborn].store()).fill(disk);
             cluster.restart(reborn, disk);
         }
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
@@ -312,17 +312,27 @@ class StateClusterTest {
         cluster.put(1, StateKey.shared(Spaces.shared("x"), "kept"), new byte[10]);
         cluster.runFor(5 * SECOND);
         cluster.put(0, key, new byte[5_000_000]);
-        while (cluster.nodes[2].store().pending().isEmpty()) cluster.runFor(PERIOD / 10);
+        while (cluster.nodes[2].store().pending.isEmpty()) cluster.runFor(PERIOD / 10);
         cluster.crash(0);
         cluster.runFor(60 * SECOND);
         assertThat(cluster.published).as("it may come back").noneMatch(event -> event instanceof StateEvent.Lost);
         cluster.restart(0, new StateStore());
         cluster.runFor(60 * SECOND);
         assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.Lost);
-        for (StateReplica node : cluster.nodes)
-            assertThat(node.store().pending()).isEmpty();
+        for (StateReplica node : cluster.nodes) assertThat(node.store().pending).isEmpty();
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         assertThat(cluster.nodes[0].store().size()).isEqualTo(1);
+    }
+
+    @Test
+    void storedStateIsRefusedOnceANodeHasOtherState() {
+        StateCluster cluster = new StateCluster(1, StateCluster.settings(PERIOD), 1);
+        StateKey key = cluster.fact(0, "key");
+        cluster.put(0, key, text("new"));
+        List<Stored> disk = List.of(new Stored(KeptCodec.key(key), text("old")));
+        cluster.give(0, new Input.Commanded<>(0, new StateCommand.Restore(disk, true, false)));
+        assertThat(cluster.refusals).singleElement().asString().contains("before this node has any other");
+        assertThat(cluster.nodes[0].store().get(key).latest().value().bytes()).isEqualTo(text("new"));
     }
 
     @Test
@@ -332,7 +342,7 @@ class StateClusterTest {
         cluster.restartFromDisk(0);
         cluster.put(2, key, text("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = cluster.nodes[2].store().copy();
+        StateStore old = Stores.copy(cluster.nodes[2].store(), Garbage.SPARE);
         cluster.restart(2, new StateStore());
         cluster.runFor(5 * SECOND);
         cluster.put(1, key, text("new"));
@@ -378,7 +388,7 @@ class StateClusterTest {
         cluster.put(0, key, text("old"));
         cluster.put(0, StateKey.shared(Spaces.shared("x"), "kept"), text("kept"));
         cluster.runFor(5 * SECOND);
-        StateStore old = cluster.nodes[3].store().copy();
+        StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -387,7 +397,7 @@ class StateClusterTest {
         cluster.runFor(5 * SECOND);
         cluster.restart(1, new StateStore());
         cluster.runFor(120 * SECOND);
-        assertThat(cluster.nodes[2].store().logs().all()).hasSize(1);
+        assertThat(cluster.nodes[2].store().logs.all()).hasSize(1);
         for (int node = 0; replaced && node < 3; node++) {
             cluster.restart(node, new StateStore());
             cluster.runFor(5 * SECOND);
@@ -405,7 +415,7 @@ class StateClusterTest {
         StateKey other = StateKey.shared(Spaces.shared("x"), "other");
         cluster.put(0, key, text("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = cluster.nodes[3].store().copy();
+        StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -433,7 +443,7 @@ class StateClusterTest {
         cluster.remove(0, first);
         cluster.runFor(120 * SECOND);
         for (StateReplica node : cluster.nodes)
-            assertThat(node.store().logs().isPast(writer.hash(), 1)).isTrue();
+            assertThat(node.store().logs.isPast(writer.hash(), 1)).isTrue();
         cluster.give(1, written(writer, 3, StateKey.shared("mx", "last")));
         assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive();
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
@@ -536,7 +546,7 @@ class StateClusterTest {
             int node = life % 3;
             StateStore store = new StateStore();
             if (how.equals("with its disk"))
-                store.restore(cluster.nodes[node].store().snapshot());
+                Stores.snapshot(cluster.nodes[node].store()).fill(store);
             cluster.restart(node, store);
             cluster.runFor(2 * SECOND);
             long before = cluster.bytes;

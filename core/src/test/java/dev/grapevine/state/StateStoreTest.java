@@ -18,7 +18,7 @@ class StateStoreTest {
         here.put(HERE, KEY, null, Value.of(new byte[] {1}), 0);
         there.merge(KEY, here.known(KEY));
         here.remove(HERE, KEY, null);
-        assertThat(here.collect(here.garbage(10))).isOne();
+        assertThat(here.garbage.collect(here.garbage.cut(10))).isOne();
         assertThat(here.known(KEY)).isEqualTo(Entry.ABSENT);
         long version = there.put(THERE, KEY, Context.EMPTY, Value.of(new byte[] {2}), 0);
         there.remove(THERE, KEY, Context.EMPTY.with(THERE, version));
@@ -43,28 +43,35 @@ class StateStoreTest {
         StateStore here = new StateStore();
         there.put(THERE, KEY, null, Value.of(new byte[] {1}), 0);
         there.put(THERE, StateKey.shared("mx", "gone"), null, Value.of(new byte[] {2}), 0);
-        here.take(there.snapshot());
+        Stores.snapshot(there).fill(here);
         there.remove(THERE, StateKey.shared("mx", "gone"), null);
-        there.collect(there.garbage(10));
+        there.garbage.collect(there.garbage.cut(10));
         Value large = Value.of(new byte[5000]);
         there.put(THERE, KEY, null, large, 0);
         there.put(THERE, StateKey.shared("mx", "new"), null, Value.of(new byte[6000]), 0);
-        here.reset(StateKey.shared("mx", "gone"), Entry.ABSENT, there.snapshot().completed());
+        here.reset(
+                StateKey.shared("mx", "gone"),
+                Entry.ABSENT,
+                Stores.snapshot(there).completed());
         for (String name : List.of("k", "new")) {
             StateKey key = StateKey.shared("mx", name);
-            here.reset(key, carried(there.known(key)), there.snapshot().completed());
+            here.reset(key, carried(there.known(key)), Stores.snapshot(there).completed());
         }
-        here.resetDone(there.snapshot().completed(), there.snapshot().collected());
+        here.resetDone(
+                Stores.snapshot(there).completed(), Stores.snapshot(there).collected());
 
-        List<StateStore.Saved> kept = new ArrayList<>();
-        for (StateStore.Saved each : here.snapshot().items()) kept.add(KeptCodecTest.read(each));
+        List<Snapshot.Saved> kept = new ArrayList<>();
+        for (Snapshot.Saved each : Stores.snapshot(here).items()) kept.add(KeptCodecTest.read(each));
         StateStore anew = new StateStore();
-        anew.restore(new StateStore.Snapshot(
-                kept, here.snapshot().completed(), here.snapshot().collected()));
+        new Snapshot(
+                        kept,
+                        Stores.snapshot(here).completed(),
+                        Stores.snapshot(here).collected())
+                .fill(anew);
 
         assertThat(anew.entries()).isEqualTo(here.entries()).containsOnlyKeys(KEY);
-        assertThat(anew.pending()).isEqualTo(here.pending()).hasSize(2);
-        assertThat(anew.vectorHash()).isEqualTo(here.vectorHash()).isEqualTo(there.vectorHash());
+        assertThat(anew.pending).isEqualTo(here.pending).hasSize(2);
+        assertThat(anew.logs.hash()).isEqualTo(here.logs.hash()).isEqualTo(there.logs.hash());
         assertThat(anew.seen(THERE)).as("while values are missing").isLessThan(there.seen(THERE));
         anew.arrived(large.id(), large);
         Value other = Value.of(new byte[6000]);

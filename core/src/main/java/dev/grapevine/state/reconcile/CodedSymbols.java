@@ -37,18 +37,19 @@ public final class CodedSymbols {
         counts[at - from] += by;
     }
 
-    /** Adds the symbols of another set, or subtracts them if {@code by} is -1. */
+    /** Adds those symbols of another set that lie in this range, or subtracts them if {@code by} is -1. */
     void add(CodedSymbols others, int by) {
-        for (int i = 0; i < size(); i++) add(from + i, others.sums[i], others.checks[i], by * others.counts[i]);
+        int end = Math.min(from + size(), others.from + others.size());
+        for (int at = Math.max(from, others.from); at < end; at++) {
+            int i = at - others.from;
+            add(at, others.sums[i], others.checks[i], by * others.counts[i]);
+        }
     }
 
-    /** A copy of the symbols {@code first..first+count-1}. */
+    /** A copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
     CodedSymbols part(int first, int count) {
         CodedSymbols part = new CodedSymbols(first, count);
-        for (int i = 0; i < count; i++) {
-            int at = first - from + i;
-            part.add(first + i, sums[at], checks[at], counts[at]);
-        }
+        part.add(this, 1);
         return part;
     }
 

@@ -15,11 +15,6 @@ public final class IdMap<V> {
     private final Map<Long, V> values = new HashMap<>(); // its order never matters
     private final SetSummary summary = new SetSummary();
 
-    /** Number of ids. */
-    public int size() {
-        return values.size();
-    }
-
     /** Equal on all nodes with equal sets. */
     public long digest() {
         return summary.digest();

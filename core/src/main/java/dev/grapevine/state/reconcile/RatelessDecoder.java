@@ -2,7 +2,6 @@ package dev.grapevine.state.reconcile;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 
@@ -16,9 +15,7 @@ import java.util.List;
  * symbols can produce false ids, at most as many as there are symbols, but change nothing else. Not thread-safe.
  */
 final class RatelessDecoder {
-    private long[] sums = new long[64];
-    private int[] checks = new int[64];
-    private int[] counts = new int[64];
+    private CodedSymbols rest = new CodedSymbols(0, 64); // of the difference, without the ids found; room to spare
     private int received;
     private final List<Found> found = new ArrayList<>();
     private final Deque<Integer> pure = new ArrayDeque<>(); // symbols that may have one id
@@ -47,7 +44,7 @@ final class RatelessDecoder {
 
     /** Whether the whole difference is known. */
     boolean isComplete() {
-        return received > 0 && !hopeless && sums[0] == 0 && checks[0] == 0 && counts[0] == 0;
+        return received > 0 && !hopeless && rest.sums[0] == 0 && rest.checks[0] == 0 && rest.counts[0] == 0;
     }
 
     /** Whether more ids were found than the symbols can hold. Then the peer's symbols belong to no set. */
@@ -65,17 +62,9 @@ final class RatelessDecoder {
             throw new IllegalArgumentException("symbols from " + theirs.from + ", wanted from " + received);
         int start = received;
         received += theirs.size();
-        if (received > sums.length) {
-            int more = Math.max(received, sums.length + sums.length / 2);
-            sums = Arrays.copyOf(sums, more);
-            checks = Arrays.copyOf(checks, more);
-            counts = Arrays.copyOf(counts, more);
-        }
-        for (int i = start; i < received; i++) {
-            sums[i] = theirs.sums[i - start] ^ ours.sums[i - start];
-            checks[i] = theirs.checks[i - start] ^ ours.checks[i - start];
-            counts[i] = theirs.counts[i - start] - ours.counts[i - start];
-        }
+        if (received > rest.size()) rest = rest.part(0, Math.max(received, rest.size() * 3 / 2));
+        rest.add(theirs, 1);
+        rest.add(ours, -1);
         for (Found each : found) takeOut(each);
         for (int i = start; i < received; i++) if (mayBePure(i)) pure.push(i);
         peel();
@@ -85,27 +74,25 @@ final class RatelessDecoder {
         while (!pure.isEmpty() && !hopeless) {
             int at = pure.pop();
             if (!mayBePure(at)) continue; // emptied meanwhile
-            long hash = RatelessEncoder.hash(sums[at]);
-            if (checks[at] != RatelessEncoder.check(hash) || !RatelessEncoder.contains(hash, at)) continue;
+            long hash = RatelessEncoder.hash(rest.sums[at]);
+            if (rest.checks[at] != RatelessEncoder.check(hash) || !RatelessEncoder.contains(hash, at)) continue;
             hopeless = found.size() >= received;
             if (hopeless) return;
-            Found one = new Found(sums[at], counts[at], hash);
+            Found one = new Found(rest.sums[at], rest.counts[at], hash);
             found.add(one);
             takeOut(one);
         }
     }
 
     private boolean mayBePure(int at) {
-        return counts[at] == 1 || counts[at] == -1;
+        return rest.counts[at] == 1 || rest.counts[at] == -1;
     }
 
     /** Removes a found id from the received symbols that still contain it. */
     private void takeOut(Found one) {
         while (one.next < received) {
             int index = one.next;
-            sums[index] ^= one.id;
-            checks[index] ^= one.check;
-            counts[index] -= one.side;
+            rest.add(index, one.id, one.check, -one.side);
             if (mayBePure(index)) pure.push(index);
             one.random = RatelessEncoder.nextRandom(one.random);
             one.next = RatelessEncoder.nextIndex(index, one.random);
@@ -114,16 +101,17 @@ final class RatelessDecoder {
 
     /** The ids found so far that only the peer has. */
     long[] theirs() {
-        return found.stream()
-                .filter(each -> each.side > 0)
-                .mapToLong(each -> each.id)
-                .toArray();
+        return found(1);
     }
 
     /** The ids found so far that only this node has. */
     long[] ours() {
+        return found(-1);
+    }
+
+    private long[] found(int side) {
         return found.stream()
-                .filter(each -> each.side < 0)
+                .filter(each -> each.side == side)
                 .mapToLong(each -> each.id)
                 .toArray();
     }

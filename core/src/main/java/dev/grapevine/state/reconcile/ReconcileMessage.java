@@ -2,8 +2,6 @@ package dev.grapevine.state.reconcile;
 
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.MalformedPacketException;
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /** The messages of set reconciliation ({@code docs/protocols/reconciliation.md}). */
@@ -90,17 +88,5 @@ public sealed interface ReconcileMessage extends Encodable {
             }
             case Listing listing -> new Listing(exchange, f.ids(listing.ids(), MAX_IDS));
         };
-    }
-
-    /**
-     * Reads one message, which must fill the buffer.
-     *
-     * @throws MalformedPacketException if these bytes are no message or too long
-     */
-    static ReconcileMessage decode(ByteBuffer from) {
-        Fields f = Fields.from(from);
-        ReconcileMessage message = Examples.ALL.getFirst().pass(f);
-        f.check(!from.hasRemaining());
-        return message;
     }
 }

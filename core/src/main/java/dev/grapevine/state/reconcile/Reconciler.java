@@ -106,7 +106,6 @@ public final class Reconciler {
     private final LinkedHashMap<Address, Answered> answered = new LinkedHashMap<>(); // oldest first
     private @Nullable Asked asked;
     private int lastNumber;
-    private long nowNanos;
 
     /**
      * @param ids this node's; the owner keeps them up to date
@@ -121,106 +120,95 @@ public final class Reconciler {
     // ---- the initiator ----
 
     /** Starts an exchange with a peer, unless one is running. */
-    public void start(Address peer, long nowNanos, List<Effect> effects) {
-        if (asked != null) return;
-        this.nowNanos = nowNanos;
+    public List<Effect> start(Address peer, long nowNanos) {
+        if (asked != null) return List.of();
         lastNumber = lastNumber + 1 & 0xFF;
         Asked exchange = new Asked(peer, lastNumber, ids.summary().copy());
         asked = exchange;
-        request(exchange, exchange.request, effects);
+        return request(exchange, exchange.request, nowNanos);
     }
 
     /** When {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
-        Asked exchange = asked;
-        return exchange == null ? Long.MAX_VALUE : exchange.deadlineNanos;
+        return asked == null ? Long.MAX_VALUE : asked.deadlineNanos;
     }
 
     /** Repeats a request that got no answer, a few times. */
-    public void tick(long nowNanos, List<Effect> effects) {
+    public List<Effect> tick(long nowNanos) {
         Asked exchange = asked;
-        if (exchange == null || nowNanos < exchange.deadlineNanos) return;
+        if (exchange == null || nowNanos < exchange.deadlineNanos) return List.of();
         // Many symbols go by stream. Missing ones are lost with the stream, so a repetition would not help.
-        if (exchange.own != null || exchange.attempts++ >= ATTEMPTS) {
-            end(exchange, Method.NONE, NONE, NONE, effects);
-            return;
-        }
-        exchange.deadlineNanos = nowNanos + timeoutNanos;
-        effects.add(new Effect.Send(exchange.peer, exchange.request));
+        if (exchange.own != null || exchange.attempts >= ATTEMPTS) return end(exchange, Method.NONE, NONE, NONE);
+        return send(exchange, nowNanos);
     }
 
-    private void request(Asked exchange, ReconcileMessage request, List<Effect> effects) {
+    private List<Effect> request(Asked exchange, ReconcileMessage request, long nowNanos) {
         exchange.request = request;
-        exchange.attempts = 1;
+        exchange.attempts = 0;
         exchange.roundTrips++;
+        return send(exchange, nowNanos);
+    }
+
+    private List<Effect> send(Asked exchange, long nowNanos) {
+        exchange.attempts++;
         exchange.deadlineNanos = nowNanos + timeoutNanos;
-        effects.add(new Effect.Send(exchange.peer, request));
+        return List.of(new Effect.Send(exchange.peer, exchange.request));
     }
 
-    private void end(Asked exchange, Method method, long[] onlyThere, long[] onlyHere, List<Effect> effects) {
+    private List<Effect> end(Asked exchange, Method method, long[] onlyThere, long[] onlyHere) {
         asked = null;
-        effects.add(new Effect.Ended(exchange.peer, exchange.number, method, exchange.roundTrips, onlyThere, onlyHere));
+        return List.of(
+                new Effect.Ended(exchange.peer, exchange.number, method, exchange.roundTrips, onlyThere, onlyHere));
     }
 
-    private void onSymbols(Asked exchange, CodedSymbols theirs, List<Effect> effects) {
+    private List<Effect> onSymbols(Asked exchange, CodedSymbols theirs, long nowNanos) {
         RatelessDecoder decoder = exchange.decoder;
         int received = decoder.received() + theirs.size();
-        if (theirs.from != decoder.received() || theirs.size() == 0) return; // late
+        if (theirs.from != decoder.received() || theirs.size() == 0) return List.of(); // late
         if (exchange.own == null && received > SetSummary.KEPT) {
-            if (theirs.from > 0) return; // not requested
+            if (theirs.from > 0) return List.of(); // not requested
             exchange.own = new RatelessEncoder(ids.toArray());
         }
         RatelessEncoder own = exchange.own;
         decoder.add(
                 theirs,
                 own == null ? exchange.before.symbols().part(theirs.from, theirs.size()) : own.next(theirs.size()));
-        if (decoder.isComplete()) {
-            end(exchange, Method.SYMBOLS, decoder.theirs(), decoder.ours(), effects);
-            return;
-        }
+        if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.theirs(), decoder.ours());
         int more = own == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
-        if (decoder.isHopeless() || received + more > MAX_SYMBOLS) {
-            end(exchange, Method.NONE, NONE, NONE, effects);
-        } else if (own == null && received + more > SetSummary.KEPT) { // more differs than expected: begin again
-            exchange.decoder = new RatelessDecoder();
-            request(exchange, new Want(exchange.number, 0, 2 * SetSummary.KEPT), effects);
-        } else request(exchange, new Want(exchange.number, received, more), effects);
+        if (decoder.isHopeless() || received + more > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
+        if (own != null || received + more <= SetSummary.KEPT)
+            return request(exchange, new Want(exchange.number, received, more), nowNanos);
+        exchange.decoder = new RatelessDecoder(); // more differs than expected: begin again
+        return request(exchange, new Want(exchange.number, 0, 2 * SetSummary.KEPT), nowNanos);
     }
 
     // ---- the responder ----
 
-    private void onCompare(Address from, Compare theirs, List<Effect> effects) {
+    private ReconcileMessage answer(Address from, Compare theirs, long nowNanos) {
         int number = theirs.exchange();
-        effects.add(new Effect.Begun(from, number));
         answered.remove(from);
         SetSummary mine = ids.summary();
         int differences = mine.differences(theirs);
         int fewer = Math.min(mine.size(), theirs.size());
         // The factor prevents needless lists if the estimate is too high.
         boolean lists = fewer <= ReconcileMessage.MAX_IDS && fewer < 1.4 * differences;
-        ReconcileMessage answer;
-        if (differences == 0) answer = new Answer(number, Verdict.SAME);
-        else if (lists && fewer < mine.size()) answer = new Answer(number, Verdict.FEW);
-        else if (lists) answer = new Listing(number, ids.toArray());
-        else {
-            while (answered.size() >= MAX_ANSWERED)
-                answered.remove(answered.keySet().iterator().next());
-            answered.put(from, new Answered(number, mine.copy()));
-            // Enough in most cases (Yang et al., SIGCOMM 2024: 1.35 each for very many, 1.75 for few).
-            double symbols = differences == 1 ? 1 : 1.3 * differences + 1.5 * Math.sqrt(differences);
-            answer = symbols(from, number, 0, (int) Math.min(symbols, ReconcileMessage.MAX_SYMBOLS));
-        }
-        effects.add(new Effect.Send(from, answer));
+        if (differences == 0) return new Answer(number, Verdict.SAME);
+        if (lists) return fewer < mine.size() ? new Answer(number, Verdict.FEW) : new Listing(number, ids.toArray());
+        while (answered.size() >= MAX_ANSWERED) answered.pollFirstEntry();
+        answered.put(from, new Answered(number, mine.copy()));
+        // Enough in most cases (Yang et al., SIGCOMM 2024: 1.35 each for very many, 1.75 for few).
+        double symbols = differences == 1 ? 1 : 1.3 * differences + 1.5 * Math.sqrt(differences);
+        return symbols(from, number, 0, (int) Math.min(symbols, ReconcileMessage.MAX_SYMBOLS), nowNanos);
     }
 
-    private ReconcileMessage symbols(Address to, int number, int from, int count) {
+    private ReconcileMessage symbols(Address to, int number, int from, int count, long nowNanos) {
         Answered exchange = answered.get(to);
         if (exchange == null || exchange.number != number) return new Answer(number, Verdict.BUSY);
         if (exchange.encoder == null) {
             SetSummary before = exchange.before;
             if (from + count <= SetSummary.KEPT)
                 return new Symbols(number, before.size(), before.symbols().part(from, count));
-            if (from == 0 && hasRoom()) exchange.encoder = new RatelessEncoder(ids.toArray());
+            if (from == 0 && hasRoom(nowNanos)) exchange.encoder = new RatelessEncoder(ids.toArray());
         }
         exchange.usedNanos = nowNanos;
         RatelessEncoder encoder = exchange.encoder;
@@ -229,45 +217,30 @@ public final class Reconciler {
         return new Answer(number, Verdict.BUSY);
     }
 
-    private boolean hasRoom() {
+    private boolean hasRoom(long nowNanos) {
         answered.values().removeIf(each -> each.encoder != null && nowNanos - each.usedNanos > 2 * timeoutNanos);
-        int large = 0;
-        for (Answered each : answered.values()) if (each.encoder != null) large++;
-        return large < MAX_LARGE;
+        return answered.values().stream().filter(each -> each.encoder != null).count() < MAX_LARGE;
     }
 
     // ---- messages ----
 
     /** Handles a message from a peer. */
-    public void received(Address from, ReconcileMessage message, long nowNanos, List<Effect> effects) {
-        this.nowNanos = nowNanos;
+    public List<Effect> received(Address from, ReconcileMessage message, long nowNanos) {
         int number = message.exchange();
-        switch (message) {
-            case Compare compare -> {
-                onCompare(from, compare, effects);
-                return;
-            }
-            case Want(int exchange, int first, int count) -> {
-                effects.add(new Effect.Send(from, symbols(from, exchange, first, count)));
-                return;
-            }
-            default -> {}
-        }
+        if (message instanceof Compare compare)
+            return List.of(new Effect.Begun(from, number), new Effect.Send(from, answer(from, compare, nowNanos)));
+        if (message instanceof Want want)
+            return List.of(new Effect.Send(from, symbols(from, number, want.from(), want.count(), nowNanos)));
         Asked exchange = asked;
-        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return; // late
-        switch (message) {
-            case Symbols symbols -> onSymbols(exchange, symbols.run(), effects);
-            case Listing(int same, long[] theirs) ->
-                end(exchange, Method.LISTING, ids.unknown(theirs), ids.others(theirs), effects);
-            case Answer(int same, Verdict verdict) -> {
-                Method method = switch (verdict) {
-                    case SAME -> Method.SAME;
-                    case FEW -> Method.FEW;
-                    case BUSY -> Method.NONE;
-                };
-                end(exchange, method, NONE, NONE, effects);
-            }
-            default -> {}
-        }
+        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return List.of(); // late
+        if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.run(), nowNanos);
+        if (message instanceof Listing listing)
+            return end(exchange, Method.LISTING, ids.unknown(listing.ids()), ids.others(listing.ids()));
+        Method method = switch (((Answer) message).verdict()) {
+            case SAME -> Method.SAME;
+            case FEW -> Method.FEW;
+            case BUSY -> Method.NONE;
+        };
+        return end(exchange, method, NONE, NONE);
     }
 }

@@ -19,14 +19,12 @@ final class SetSummary {
     private static final long DIGEST_MASK = (1L << 40) - 1;
     private static final CodedSymbols NONE = new CodedSymbols(0, KEPT); // shared, since most nodes have no ids
 
-    private int size;
     private long digest;
     private final int[] votes = new int[VOTES];
     private CodedSymbols symbols = NONE;
 
     SetSummary copy() {
         SetSummary copy = new SetSummary();
-        copy.size = size;
         copy.digest = digest;
         System.arraycopy(votes, 0, copy.votes, 0, VOTES);
         copy.symbols = symbols.part(0, KEPT);
@@ -37,7 +35,6 @@ final class SetSummary {
     void toggle(long id, int by) {
         if (symbols == NONE) symbols = new CodedSymbols(0, KEPT);
         long hash = RatelessEncoder.hash(id);
-        size += by;
         digest += by * hash;
         long signs = Hash.mix(hash);
         for (int i = 0; i < VOTES; i++) votes[i] += (signs >>> i & 1) == 0 ? by : -by;
@@ -50,7 +47,7 @@ final class SetSummary {
     }
 
     int size() {
-        return size;
+        return symbols.counts[0]; // symbol 0 contains every id
     }
 
     long digest() {
@@ -65,7 +62,7 @@ final class SetSummary {
     ReconcileMessage.Compare describe(int exchange) {
         byte[] lowest = new byte[VOTES];
         for (int i = 0; i < VOTES; i++) lowest[i] = (byte) votes[i];
-        return new ReconcileMessage.Compare(exchange, size, digest & DIGEST_MASK, lowest);
+        return new ReconcileMessage.Compare(exchange, size(), digest & DIGEST_MASK, lowest);
     }
 
     /** About how many ids differ between the two sets; 0 if the sets are equal. */
@@ -75,7 +72,7 @@ final class SetSummary {
             int off = (byte) (votes[i] - theirs.votes()[i]);
             squares += off * off;
         }
-        int least = Math.max(Math.abs(size - theirs.size()), theirs.digest() == (digest & DIGEST_MASK) ? 0 : 1);
+        int least = Math.max(Math.abs(size() - theirs.size()), theirs.digest() == (digest & DIGEST_MASK) ? 0 : 1);
         return Math.max(least, Math.round((float) squares / VOTES));
     }
 }

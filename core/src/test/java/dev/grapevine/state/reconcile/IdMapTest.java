@@ -24,13 +24,13 @@ class IdMapTest {
                 map.remove(id);
                 model.remove(id);
             }
-            assertThat(map.size()).isEqualTo(model.size());
+            assertThat(map.summary().size()).isEqualTo(model.size());
             assertThat(map.get(id)).isEqualTo(model.get(id));
         }
         assertThat(map.toArray())
                 .containsExactly(model.keySet().stream().mapToLong(i -> i).toArray());
         for (long id : map.toArray()) map.remove(id);
-        assertThat(map.size()).isZero();
+        assertThat(map.summary().size()).isZero();
         assertThat(map.digest()).isZero();
         for (long sum : map.summary().symbols().sums) assertThat(sum).isZero();
     }

@@ -2,6 +2,7 @@ package dev.grapevine.state.reconcile;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
+import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,6 +33,14 @@ final class ReconcilerPair {
         for (IdMap<Long> set : sets) nodes.add(new Reconciler(set, TIMEOUT_NANOS, random));
     }
 
+    /** Reads one message, which must fill the array. */
+    static ReconcileMessage decode(byte[] bytes) {
+        Fields from = Fields.from(ByteBuffer.wrap(bytes));
+        ReconcileMessage message = new ReconcileMessage.Want(0, 0, 0).pass(from);
+        from.check(!from.more(false));
+        return message;
+    }
+
     static Address address(int node) {
         return Address.loopback(1 + node);
     }
@@ -44,23 +53,20 @@ final class ReconcilerPair {
             while (!link.isEmpty()) deliver(link.poll());
             if (outcomes.size() > before) return outcomes.get(before);
             nowNanos = Math.max(nowNanos, nodes.get(0).nextDeadlineNanos());
-            List<Effect> effects = new ArrayList<>();
-            nodes.get(0).tick(nowNanos, effects);
-            perform(effects);
+
+            perform(nodes.get(0).tick(nowNanos));
         }
     }
 
     void start() {
-        List<Effect> effects = new ArrayList<>();
-        nodes.get(0).start(address(1), nowNanos, effects);
-        perform(effects);
+
+        perform(nodes.get(0).start(address(1), nowNanos));
     }
 
     void deliver(Carried next) {
-        List<Effect> effects = new ArrayList<>();
-        ReconcileMessage message = ReconcileMessage.decode(ByteBuffer.wrap(next.bytes()));
-        nodes.get(next.to()).received(address(1 - next.to()), message, nowNanos, effects);
-        perform(effects);
+
+        ReconcileMessage message = decode(next.bytes());
+        perform(nodes.get(next.to()).received(address(1 - next.to()), message, nowNanos));
     }
 
     private void perform(List<Effect> effects) {

@@ -7,7 +7,6 @@ import dev.grapevine.state.reconcile.ReconcileMessage.Verdict;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
 import dev.grapevine.wire.MalformedPacketException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -133,7 +132,7 @@ class ReconcilerTest {
         add(pair.sets.get(1), id ^ 2);
         for (int exchange = 0; exchange < 3; exchange++) pair.exchange();
         assertThat(pair.sets.get(0).toArray()).containsExactly(pair.sets.get(1).toArray());
-        assertThat(pair.sets.get(0).size()).isEqualTo(1003);
+        assertThat(pair.sets.get(0).summary().size()).isEqualTo(1003);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -173,7 +172,8 @@ class ReconcilerTest {
         for (int peer = 0; peer < 100; peer++) {
             byte[] votes = new byte[SetSummary.VOTES];
             Arrays.fill(votes, (byte) 100);
-            node.received(Address.loopback(1 + peer), new ReconcileMessage.Compare(1, 19_000, 0, votes), 0, effects);
+            effects.addAll(
+                    node.received(Address.loopback(1 + peer), new ReconcileMessage.Compare(1, 19_000, 0, votes), 0));
         }
         long symbols = effects.stream()
                 .filter(e -> e instanceof Effect.Send s && s.message() instanceof ReconcileMessage.Symbols)
@@ -211,17 +211,16 @@ class ReconcilerTest {
             for (int flips = random.nextInt(4); flips > 0; flips--)
                 bytes[random.nextInt(Math.min(bytes.length, 40))] = (byte) random.nextInt();
             if (random.nextInt(4) == 0) bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length + 1));
-            List<Effect> effects = new ArrayList<>();
-            if (random.nextInt(10) == 0) node.start(Address.loopback(1), 0, effects);
+            if (random.nextInt(10) == 0) node.start(Address.loopback(1), 0);
             ReconcileMessage message;
             try {
-                message = ReconcileMessage.decode(ByteBuffer.wrap(bytes));
+                message = ReconcilerPair.decode(bytes);
             } catch (MalformedPacketException refused) {
                 continue;
             }
             understood++;
             if (message.sizeBytes() != bytes.length) throw new AssertionError(message + " is not canonical");
-            node.received(Address.loopback(1), message, 0, effects);
+            node.received(Address.loopback(1), message, 0);
         }
         assertThat(understood).isGreaterThan(1000);
         assertThat(set.toArray())

@@ -1,0 +1,76 @@
+package dev.grapevine.state;
+
+import dev.grapevine.state.Snapshot.Saved;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What tests do with a whole store. */
+final class Stores {
+    private static final Set<Class<?>> PARTS = Set.of(Shown.class, OriginLogs.class, Contents.class, Garbage.class);
+    private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
+
+    private Stores() {}
+
+    /** Everything that a store knows now, including the facts of other nodes. */
+    static Snapshot snapshot(StateStore store) {
+        List<Saved> items = new ArrayList<>();
+        store.entries().forEach((key, entry) -> {
+            if (!store.shown.isInherited(key)) items.add(new Saved(key, store.known(key), entry));
+        });
+        store.pending.forEach((key, entry) -> {
+            if (store.get(key) == null) items.add(new Saved(key, entry, Entry.ABSENT));
+        });
+        return new Snapshot(
+                items,
+                store.logs.vector(Set.of(), log -> log.complete),
+                store.logs.vector(Set.of(), log -> log.collected));
+    }
+
+    /** A store that continues on its own from the state of this one. Nobody watches it. */
+    static StateStore copy(StateStore store, int spareOrigins) {
+        store.contentHash(); // no work is left over from a disk
+        StateStore copy = new StateStore(spareOrigins);
+        Map<Object, Object> copies = new IdentityHashMap<>();
+        for (OriginLog log : store.logs.all()) copies.put(log, new OriginLog(log.origin));
+        try {
+            for (OriginLog log : store.logs.all()) copyFields(log, copies.get(log), copies);
+            copyFields(store, copy, copies);
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("a field of the store is closed", e);
+        }
+        copy.shown.changes.clear();
+        return copy;
+    }
+
+    // By reflection, so that a new field cannot be left out.
+    @SuppressWarnings("unchecked") // each collection gets the elements of its original
+    private static void copyFields(Object from, Object to, Map<Object, Object> copies) throws IllegalAccessException {
+        for (Field field : FIELDS.computeIfAbsent(from.getClass(), Stores::fields)) {
+            Object value = field.get(from);
+            if (value.getClass().isSynthetic()) continue; // a lambda belongs to the replica of the original
+            if (!Modifier.isFinal(field.getModifiers()))
+                field.set(to, value instanceof TreeMap<?, ?> map ? map.clone() : value);
+            else if (value instanceof Collection<?> all) ((Collection<Object>) field.get(to)).addAll(all);
+            else if (value instanceof Map<?, ?> all) {
+                Map<Object, Object> into = (Map<Object, Object>) field.get(to);
+                into.putAll(all);
+                if (from instanceof OriginLogs) into.replaceAll((key, each) -> copies.getOrDefault(each, each));
+            } else if (PARTS.contains(value.getClass())) copyFields(value, field.get(to), copies);
+        }
+    }
+
+    private static List<Field> fields(Class<?> type) {
+        List<Field> fields = new ArrayList<>(List.of(type.getDeclaredFields()));
+        fields.removeIf(field -> Modifier.isStatic(field.getModifiers()));
+        fields.forEach(field -> field.setAccessible(true));
+        return fields;
+    }
+}
