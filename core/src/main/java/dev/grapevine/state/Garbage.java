@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** The keys of a store whose pasts can be forgotten: removals, long pasts, and pasts that needlessly name an ended process. */
+/** The keys whose pasts can be forgotten: removals, long pasts, and pasts that needlessly name an ended process. */
 final class Garbage {
     static final int SPARE = 2; // extra origins in a past that are not worth forgetting
     private static final int LONGEST = 2; // ended processes that a past may name while members have yet to see it

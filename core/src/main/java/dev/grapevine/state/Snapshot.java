@@ -22,7 +22,7 @@ record Snapshot(List<Saved> items, Context completed, Context collected) {
      */
     record Saved(StateKey key, Entry known, Entry shown) {}
 
-    /** Adds all entries to a store that has none of their keys. Nobody has seen an earlier state, so this is no change. */
+    /** Adds all entries to a store that has none of their keys. Nobody saw an earlier state, so it is no change. */
     void fill(StateStore store) {
         List<Saved> small = new ArrayList<>(items.size());
         List<Saved> large = new ArrayList<>();

@@ -104,7 +104,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             max = Math.max(max, own);
         }
 
-        /** Follows the smaller leader, and returns a peer's mass. The weight of a former leader counts on neither side. */
+        /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
         Mass meet(AggregateMessage theirs) {
             if (theirs.leader() < leader) {
                 leader = theirs.leader();

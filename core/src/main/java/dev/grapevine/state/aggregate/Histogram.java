@@ -62,7 +62,7 @@ public record Histogram(int[] keys, double[] shares) {
                 sum.values().stream().mapToDouble(Double::doubleValue).toArray());
     }
 
-    /** Half of each share. Both sides of an exchange must apply the same numbers, so they are as precise as on the wire. */
+    /** Half of each share, as precise as on the wire: both sides of an exchange must apply the same numbers. */
     Histogram half() {
         return new Histogram(
                 keys, Arrays.stream(shares).map(share -> (float) (share / 2)).toArray());
