@@ -10,10 +10,6 @@ import java.util.TreeMap;
 final class Ranges {
     private final TreeMap<Long, Long> lastByFirst = new TreeMap<>();
 
-    int size() {
-        return lastByFirst.size();
-    }
-
     boolean contains(long number) {
         return contains(number, number);
     }
@@ -35,18 +31,19 @@ final class Ranges {
         lastByFirst.put(first, last);
     }
 
+    /** Adds a number. If the ranges would no longer fit a message, joins the two lowest and everything between them. */
+    void addWithinLimit(long number) {
+        add(new Range(number, number));
+        if (lastByFirst.size() > RumorMessage.MAX_RANGES)
+            add(new Range(lastByFirst.pollFirstEntry().getKey(), lastByFirst.firstKey()));
+    }
+
     void remove(long number) {
         Map.Entry<Long, Long> range = lastByFirst.floorEntry(number);
         if (range == null || range.getValue() < number) return;
         lastByFirst.remove(range.getKey());
         if (range.getKey() < number) lastByFirst.put(range.getKey(), number - 1);
         if (range.getValue() > number) lastByFirst.put(number + 1, range.getValue());
-    }
-
-    /** Joins the two lowest ranges and everything between them. */
-    void joinLowest() {
-        Map.Entry<Long, Long> lowest = lastByFirst.pollFirstEntry();
-        if (lowest != null) add(new Range(lowest.getKey(), lastByFirst.firstKey()));
     }
 
     /** The part of this set that is {@code from} or above. */

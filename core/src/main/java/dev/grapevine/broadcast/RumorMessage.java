@@ -65,6 +65,10 @@ public sealed interface RumorMessage extends Encodable {
      */
     record Copy(long source, long sequence, long ageMillis, int hops, String origin, byte[] payload)
             implements Encodable {
+        Copy after(long millis, int links) {
+            return new Copy(source, sequence, millis, links, origin, payload);
+        }
+
         @Override
         public Copy pass(Fields f) {
             return new Copy(

@@ -1,5 +1,7 @@
 package dev.grapevine.broadcast;
 
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Encodable;
 import dev.grapevine.broadcast.RumorMessage.Copies;
 import dev.grapevine.broadcast.RumorMessage.Copy;
 import dev.grapevine.broadcast.RumorMessage.Digest;
@@ -103,6 +105,12 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     private long payloads;
     private long deliveries;
 
+    // Of the present input:
+    private long nowNanos;
+    private int members;
+    private int datagramBytes;
+    private List<Effect<RumorMessage>> effects = List.of();
+
     /** @param lifeNanos from the publication of a rumor until its last copy expires; equal on all nodes */
     public Rumors(RumorSettings settings, long lifeNanos, RandomGenerator random) {
         this(settings, lifeNanos, random, random.nextLong(settings.periodNanos()), 0);
@@ -126,7 +134,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
 
     @Override
     public int digest(long nowNanos) {
-        return (int) (digest ^ digest >>> 32);
+        return Long.hashCode(digest);
     }
 
     @Override
@@ -151,18 +159,20 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
 
     @Override
     public void handle(Input<RumorMessage, Gossip> input, Moment moment, List<Effect<RumorMessage>> effects) {
-        age(moment);
+        begin(moment, effects);
         switch (input) {
-            case Input.Commanded(long id, Gossip(byte[] payload)) -> write(id, payload, moment, effects);
+            case Input.Commanded(long id, Gossip(byte[] payload)) -> write(id, payload, moment.self());
             case Input.Received(Address from, Digest digest) -> {
-                if (digest.asks()) offer(from, digest, moment, effects);
-                if (digest.offers()) request(from, digest.lines(), moment, effects);
+                if (digest.asks()) offer(from, digest);
+                if (digest.offers()) request(from, digest.lines());
             }
-            case Input.Received(Address from, Request(List<Line> lines)) -> give(from, lines, moment, effects);
+            case Input.Received(Address from, Request(List<Line> lines)) -> {
+                for (List<Copy> part : split(copies(lines), 4)) send(from, new Copies(part));
+            }
             case Input.Received(Address from, Copies(List<Copy> copies)) -> {
-                for (Copy copy : copies) learn(copy, from, moment, effects);
+                for (Copy copy : copies) learn(copy, from);
             }
-            case Input.Differs(Address peer) -> compare(peer, moment, effects);
+            case Input.Differs(Address peer) -> compare(peer);
             case Input.Changed(MembershipEvent.SelfChanged changed) -> {
                 // A copy of this process may continue with the same numbers and random draws. The generation
                 // distinguishes them.
@@ -170,22 +180,27 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
                 written = 0;
             }
             case Input.Changed(MembershipEvent.Paused(long lostNanos, int health)) ->
-                woke(lostNanos / 1_000_000, moment.nowNanos() / 1_000_000);
-            case Input.Tick() -> {
-                if (moment.nowNanos() < nextPeriodNanos) return;
-                nextPeriodNanos = neverSleeps() || isSpreading(moment) ? next(moment) : Long.MAX_VALUE;
+                woke(lostNanos / 1_000_000, nowNanos / 1_000_000);
+            case Input.Tick() when nowNanos >= nextPeriodNanos -> {
+                nextPeriodNanos = neverSleeps() || isSpreading() ? nextPeriod() : Long.MAX_VALUE;
                 // Twice as long as others offer a rumor: nodes stop at different times, and an unnamed rumor would be
                 // offered again.
                 if (nextPeriodNanos != Long.MAX_VALUE)
-                    exchange(
-                            moment.sample(settings.fanout()),
-                            lines(2 * hotNanos(moment), moment),
-                            false,
-                            moment,
-                            effects);
+                    exchange(moment.sample(settings.fanout()), lines(2 * hotNanos()), false);
             }
             default -> {} // peers are drawn when they are needed
         }
+    }
+
+    private void begin(Moment moment, List<Effect<RumorMessage>> effects) {
+        this.effects = effects;
+        nowNanos = moment.nowNanos();
+        members = moment.liveMembers();
+        datagramBytes = moment.datagramBytes();
+        long period = nowNanos / settings.periodNanos();
+        if (period != budgetPeriod) budgetBytes = MAX_PERIOD_BYTES;
+        budgetPeriod = period;
+        age(moment);
     }
 
     // ---- time
@@ -194,7 +209,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     // clock may be set back. So a copy may expire early on one node, but never late. The node then gets it back from
     // others, with its true age, or the digests would differ until it has expired everywhere.
     private void age(Moment moment) {
-        long own = moment.nowNanos() / 1_000_000;
+        long own = nowNanos / 1_000_000;
         long jumped = moment.epochMillis() - own - aheadMillis;
         if (jumped < 0 || jumped > JUMP_MILLIS) {
             aheadMillis += jumped;
@@ -223,96 +238,91 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
      * with probability e^-K/n. So after this time the chance that any node lacks the rumor is about e^-4/n without
      * loss, and still small with a fifth of the packets lost.
      */
-    private long hotNanos(Moment moment) {
+    private long hotNanos() {
         int periods = hotPeriods > 0
                 ? hotPeriods
-                : Math.max(2, (int) Math.ceil((2 * Math.log(moment.liveMembers()) + 4) / settings.fanout()));
+                : Math.max(2, (int) Math.ceil((2 * Math.log(members) + 4) / settings.fanout()));
         return periods * settings.periodNanos();
     }
 
-    private boolean isSpreading(Moment moment) {
-        return !sources.isEmpty() && moment.nowNanos() - sources.lastEntry().getValue().learnedNanos < hotNanos(moment);
+    private boolean isSpreading() {
+        return !sources.isEmpty() && nowNanos - sources.lastEntry().getValue().learnedNanos < hotNanos();
     }
 
     // Periods keep their random phase, so that nodes activated by the same message do not exchange at the same moment.
-    private long next(Moment moment) {
-        long now = moment.nowNanos();
-        return now + settings.periodNanos() - Math.floorMod(now - phaseNanos, settings.periodNanos());
+    private long nextPeriod() {
+        return nowNanos + settings.periodNanos() - Math.floorMod(nowNanos - phaseNanos, settings.periodNanos());
     }
 
     // ---- stored rumors
 
-    private void write(long id, byte[] payload, Moment moment, List<Effect<RumorMessage>> effects) {
+    private void write(long id, byte[] payload, Member writer) {
         if (payload.length > MAX_BYTES)
             throw new IllegalArgumentException(
                     "a rumor of " + payload.length + " bytes is refused: the limit is " + MAX_BYTES + " bytes");
-        Copy copy = new Copy(self, written + 1, 0, 0, moment.self().name(), payload);
-        if (!hold(copy, moment))
+        Copy copy = new Copy(self, written + 1, 0, 0, writer.name(), payload);
+        if (!hold(copy))
             throw new IllegalArgumentException("rumors of " + heldBytes
                     + " bytes are still spreading, the most that a node holds: try again in some seconds");
         written++;
         effects.add(new Effect.Answer<>(id, id(copy)));
-        publish(copy, moment.self().address(), moment, effects);
+        publish(copy, writer.address());
     }
 
-    private void learn(Copy received, Address from, Moment moment, List<Effect<RumorMessage>> effects) {
+    private void learn(Copy received, Address from) {
         payloads++;
         Source source = sources.get(received.source());
         boolean known = source != null && source.seen.contains(received.sequence());
         boolean stored = source != null && source.stored.contains(received.sequence());
         if (known ? stored || !isRequested(received) : received.source() == self) return;
         int hops = Math.min(received.hops() + 1, RumorMessage.MAX_HOPS);
-        long waited = moment.nowNanos() / 1_000_000 < wakingMillis ? waitedMillis : 0;
-        Copy copy = new Copy(
-                received.source(),
-                received.sequence(),
-                received.ageMillis() + waited,
-                hops,
-                received.origin(),
-                received.payload());
-        if (copy.ageMillis() >= lifeMillis || !hold(copy, moment) || known) return;
+        long waited = nowNanos / 1_000_000 < wakingMillis ? waitedMillis : 0;
+        Copy copy = received.after(received.ageMillis() + waited, hops);
+        if (copy.ageMillis() >= lifeMillis || !hold(copy) || known) return;
         deliveries++;
-        publish(copy, from, moment, effects);
+        publish(copy, from);
     }
 
     private boolean isRequested(Copy copy) {
+        return unrequested(copy.source(), List.of(new Range(copy.sequence(), copy.sequence()))).isEmpty();
+    }
+
+    /** The parts of {@code ranges} that this node has not requested lately. */
+    private List<Range> unrequested(long source, List<Range> ranges) {
         for (Map<Long, Ranges> earlier : List.of(requested, requestedBefore)) {
-            Ranges asked = earlier.get(copy.source());
-            if (asked != null && asked.contains(copy.sequence())) return true;
+            Ranges asked = earlier.get(source);
+            if (asked != null) ranges = asked.missing(ranges);
         }
-        return false;
+        return ranges;
     }
 
     private static String id(Copy copy) {
         return Long.toUnsignedString(copy.source(), 36) + "#" + copy.sequence();
     }
 
-    private void publish(Copy copy, Address from, Moment moment, List<Effect<RumorMessage>> effects) {
+    private void publish(Copy copy, Address from) {
         effects.add(new Effect.Publish<>(
-                new Rumor(id(copy), copy.payload(), copy.origin(), from, copy.hops(), moment.nowNanos())));
-        if (nextPeriodNanos == Long.MAX_VALUE) nextPeriodNanos = next(moment);
+                new Rumor(id(copy), copy.payload(), copy.origin(), from, copy.hops(), nowNanos)));
+        if (nextPeriodNanos == Long.MAX_VALUE) nextPeriodNanos = nextPeriod();
     }
 
     /** Stores a copy and drops the oldest ones to make room. Returns false if these are still spreading. */
-    private boolean hold(Copy copy, Moment moment) {
-        long now = moment.nowNanos();
-        Held held = new Held(copy, nowMillis - copy.ageMillis(), now);
+    private boolean hold(Copy copy) {
+        Held held = new Held(copy, nowMillis - copy.ageMillis(), nowNanos);
         while (heldBytes + held.cost() > MAX_HELD_BYTES) {
-            if (now - oldestFirst.first().learnedNanos() < 2 * hotNanos(moment)) return false;
+            if (nowNanos - oldestFirst.first().learnedNanos() < 2 * hotNanos()) return false;
             drop(oldestFirst.first());
         }
         Source source = sources.computeIfAbsent(copy.source(), Source::new);
-        source.seen.add(new Range(copy.sequence(), copy.sequence()));
-        if (source.seen.size() > RumorMessage.MAX_RANGES) source.seen.joinLowest();
-        source.stored.add(new Range(copy.sequence(), copy.sequence()));
-        if (source.stored.size() > RumorMessage.MAX_RANGES) source.stored.joinLowest();
+        source.seen.addWithinLimit(copy.sequence());
+        source.stored.addWithinLimit(copy.sequence());
         source.held.put(copy.sequence(), held);
-        source.learnedNanos = now;
+        source.learnedNanos = nowNanos;
         sources.putLast(source.id, source);
         oldestFirst.add(held);
         heldBytes += held.cost();
         digest ^= Hash.join(copy.source(), copy.sequence());
-        forget(now);
+        forget();
         return true;
     }
 
@@ -328,7 +338,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     }
 
     // Remember a source until all copies of its rumors have surely expired.
-    private void forget(long nowNanos) {
+    private void forget() {
         while (true) {
             Source oldest = sources.firstEntry().getValue();
             if (sources.size() <= MAX_SOURCES && (nowNanos - oldest.learnedNanos) / 1_000_000 < 2 * lifeMillis) return;
@@ -340,10 +350,10 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     // ---- exchanges
 
     /** The known rumors of sources with news within that time, ordered by source. */
-    private List<Line> lines(long withinNanos, Moment moment) {
+    private List<Line> lines(long withinNanos) {
         List<Line> lines = new ArrayList<>();
         for (Source source : sources.sequencedValues().reversed()) {
-            if (moment.nowNanos() - source.learnedNanos > withinNanos) break;
+            if (nowNanos - source.learnedNanos > withinNanos) break;
             List<Range> known = source.known();
             if (!known.isEmpty()) lines.add(new Line(source.id, known));
         }
@@ -354,45 +364,49 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     private void exchange(
             List<Address> peers,
             List<Line> lines,
-            boolean complete,
-            Moment moment,
-            List<Effect<RumorMessage>> effects) {
+            boolean complete) {
         boolean asks = complete || settings.direction() != Exchange.PUSH;
         boolean offers = complete || settings.direction() != Exchange.PULL;
-        for (Digest digest : digests(asks, offers, complete, lines, moment))
-            for (Address peer : peers) send(peer, digest, moment, effects);
+        for (Digest digest : digests(asks, offers, complete, lines))
+            for (Address peer : peers) send(peer, digest);
     }
 
     /** Digests that fit one datagram each and together cover all sources. */
-    private static List<Digest> digests(
-            boolean asks, boolean offers, boolean complete, List<Line> lines, Moment moment) {
+    private List<Digest> digests(boolean asks, boolean offers, boolean complete, List<Line> lines) {
+        List<List<Line>> parts = lines.isEmpty() ? List.of(lines) : split(lines, Digest.OVERHEAD_BYTES);
         List<Digest> digests = new ArrayList<>();
-        long low = Long.MIN_VALUE;
-        int start = 0;
-        int size = Digest.OVERHEAD_BYTES;
-        for (int i = 0; i < lines.size(); i++) {
-            int more = lines.get(i).sizeBytes();
-            if (i > start && size + more > moment.datagramBytes()) {
-                long high = lines.get(i).source() - 1;
-                digests.add(new Digest(asks, offers, complete, low, high, lines.subList(start, i)));
-                low = high + 1;
-                start = i;
-                size = Digest.OVERHEAD_BYTES;
-            }
-            size += more;
+        for (int i = 0; i < parts.size(); i++) {
+            long low = i == 0 ? Long.MIN_VALUE : parts.get(i).getFirst().source();
+            long high = i + 1 == parts.size() ? Long.MAX_VALUE : parts.get(i + 1).getFirst().source() - 1;
+            digests.add(new Digest(asks, offers, complete, low, high, parts.get(i)));
         }
-        digests.add(new Digest(asks, offers, complete, low, Long.MAX_VALUE, lines.subList(start, lines.size())));
         return digests;
     }
 
-    private void offer(Address to, Digest digest, Moment moment, List<Effect<RumorMessage>> effects) {
+    /** Splits entries into parts that fit one datagram each. A larger entry stays alone. */
+    private <T extends Encodable> List<List<T>> split(List<T> entries, int overheadBytes) {
+        List<List<T>> parts = new ArrayList<>();
+        int size = 0;
+        for (T entry : entries) {
+            int more = entry.sizeBytes();
+            if (parts.isEmpty() || size + more > datagramBytes) {
+                parts.add(new ArrayList<>());
+                size = overheadBytes;
+            }
+            parts.getLast().add(entry);
+            size += more;
+        }
+        return parts;
+    }
+
+    private void offer(Address to, Digest digest) {
         Map<Long, Ranges> theirs = new HashMap<>(); // iterated, but the order has no effect
         for (Line line : digest.lines()) {
             Ranges known = theirs.computeIfAbsent(line.source(), source -> new Ranges());
             for (Range range : line.ranges()) known.add(range);
         }
         Map<Long, Line> offered = new TreeMap<>();
-        List<Line> ours = lines(digest.complete() ? Long.MAX_VALUE : hotNanos(moment), moment);
+        List<Line> ours = lines(digest.complete() ? Long.MAX_VALUE : hotNanos());
         for (Line line : ours) if (!theirs.containsKey(line.source())) offered.put(line.source(), line);
         theirs.forEach((id, known) -> {
             Source source = sources.get(id);
@@ -401,19 +415,18 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         });
         offered.keySet().removeIf(source -> source < digest.low() || source > digest.high());
         if (offered.isEmpty()) return;
-        for (Digest offer : digests(false, true, false, List.copyOf(offered.values()), moment))
-            send(to, offer, moment, effects);
+        for (Digest offer : digests(false, true, false, List.copyOf(offered.values())))
+            send(to, offer);
     }
 
-    private void request(Address from, List<Line> offered, Moment moment, List<Effect<RumorMessage>> effects) {
-        long sinceNanos = moment.nowNanos() - requestedNanos;
+    private void request(Address from, List<Line> offered) {
+        long sinceNanos = nowNanos - requestedNanos;
         if (sinceNanos >= settings.periodNanos()) { // after one to two periods, missing rumors may be requested again
             requestedBefore = sinceNanos < 2 * settings.periodNanos() ? requested : new HashMap<>();
             requested = new HashMap<>();
-            requestedNanos = moment.nowNanos();
+            requestedNanos = nowNanos;
         }
         List<Line> wanted = new ArrayList<>();
-        int size = Digest.OVERHEAD_BYTES;
         boolean restores = heldBytes < MAX_HELD_BYTES / 2; // there is room for rumors that expired here too early
         for (Line line : offered) {
             Source known = sources.get(line.source());
@@ -421,78 +434,51 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
                     && (known == null || !known.seen.missing(line.ranges()).isEmpty())) continue;
             List<Range> lacking = line.ranges();
             if (known != null) lacking = (restores ? known.stored : known.seen).missing(lacking);
-            for (Map<Long, Ranges> earlier : List.of(requested, requestedBefore)) {
-                Ranges asked = earlier.get(line.source());
-                if (asked != null) lacking = asked.missing(lacking);
-            }
+            lacking = unrequested(line.source(), lacking);
             if (lacking.isEmpty()) continue;
             Ranges asked = requested.computeIfAbsent(line.source(), source -> new Ranges());
             for (Range range : lacking) asked.add(range);
-            Line want = new Line(line.source(), lacking);
-            if (!wanted.isEmpty() && size + want.sizeBytes() > moment.datagramBytes()) {
-                send(from, new Request(wanted), moment, effects);
-                wanted = new ArrayList<>();
-                size = Digest.OVERHEAD_BYTES;
-            }
-            wanted.add(want);
-            size += want.sizeBytes();
+            wanted.add(new Line(line.source(), lacking));
         }
-        if (!wanted.isEmpty()) send(from, new Request(wanted), moment, effects);
+        for (List<Line> part : split(wanted, Digest.OVERHEAD_BYTES)) send(from, new Request(part));
     }
 
-    private void give(Address to, List<Line> wanted, Moment moment, List<Effect<RumorMessage>> effects) {
-        List<Copy> packed = new ArrayList<>();
-        int size = 4;
+    /** The copies that a peer has requested. It may request any number, so they end soon after the budget does. */
+    private List<Copy> copies(List<Line> wanted) {
+        List<Copy> copies = new ArrayList<>();
+        long bytes = 0;
         for (Line line : wanted) {
             Source source = sources.get(line.source());
             if (source == null) continue;
             for (Range range : line.ranges())
-                for (Held held : source.held
-                        .subMap(range.first(), true, range.last(), true)
-                        .values()) {
-                    Copy copy = held.copy();
-                    Copy aged = new Copy(
-                            copy.source(),
-                            copy.sequence(),
-                            Math.max(0, nowMillis - held.bornMillis()),
-                            copy.hops(),
-                            copy.origin(),
-                            copy.payload());
-                    if (!packed.isEmpty() && size + aged.sizeBytes() > moment.datagramBytes()) {
-                        if (!send(to, new Copies(packed), moment, effects)) return;
-                        packed = new ArrayList<>();
-                        size = 4;
-                    }
-                    packed.add(aged);
-                    size += aged.sizeBytes();
+                for (Held held : source.held.subMap(range.first(), range.last() + 1).values()) {
+                    if (bytes >= budgetBytes + datagramBytes) return copies;
+                    copies.add(held.copy.after(Math.max(0, nowMillis - held.bornMillis), held.copy.hops()));
+                    bytes += copies.getLast().sizeBytes();
                 }
         }
-        if (!packed.isEmpty()) send(to, new Copies(packed), moment, effects);
+        return copies;
     }
 
     // Messages beyond the budget are dropped. The peer requests the rumors from another node, or from this one in a
     // later period. So the load is bounded and no queue grows.
-    private boolean send(Address to, RumorMessage message, Moment moment, List<Effect<RumorMessage>> effects) {
-        long period = moment.nowNanos() / settings.periodNanos();
-        if (period != budgetPeriod) budgetBytes = MAX_PERIOD_BYTES;
-        budgetPeriod = period;
-        if (budgetBytes <= 0) return false;
+    private void send(Address to, RumorMessage message) {
+        if (budgetBytes <= 0) return;
         int size = message.sizeBytes();
         budgetBytes -= size;
-        effects.add(new Effect.Send<>(to, message, size > moment.datagramBytes()));
-        return true;
+        effects.add(new Effect.Send<>(to, message, size > datagramBytes));
     }
 
     /** Compares all sources with a peer whose digest differs. Useless comparisons become rarer. */
-    private void compare(Address peer, Moment moment, List<Effect<RumorMessage>> effects) {
+    private void compare(Address peer) {
         boolean isFruitless = deliveries == deliveriesWhenCompared;
         long waitNanos = settings.periodNanos() << (isFruitless ? fruitless : 0);
         // While a rumor spreads, digests differ for that reason alone.
-        if (isSpreading(moment)) waitNanos = Math.max(waitNanos, hotNanos(moment));
-        if (moment.nowNanos() - comparedNanos < waitNanos) return;
+        if (isSpreading()) waitNanos = Math.max(waitNanos, hotNanos());
+        if (nowNanos - comparedNanos < waitNanos) return;
         fruitless = isFruitless ? Math.min(fruitless + 1, MAX_FRUITLESS) : 0;
         deliveriesWhenCompared = deliveries;
-        comparedNanos = moment.nowNanos();
-        exchange(List.of(peer), lines(Long.MAX_VALUE, moment), true, moment, effects);
+        comparedNanos = nowNanos;
+        exchange(List.of(peer), lines(Long.MAX_VALUE), true);
     }
 }

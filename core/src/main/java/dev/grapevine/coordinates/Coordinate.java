@@ -5,27 +5,18 @@ import java.util.Arrays;
 /**
  * A position in Vivaldi's network space. The distance between two coordinates estimates the round trip between two
  * nodes. All numbers are in seconds. Source: Dabek et al., SIGCOMM 2004; hashicorp/serf, coordinate/coordinate.go.
+ *
+ * @param vec the Euclidean part; copied on the way in and out
+ * @param error estimated error of the coordinate, from {@code 0} (exact) to {@code 1.5} (unknown)
+ * @param adjustment a correction from recent measurements, may be negative
+ * @param height the distance from the core network, {@code > 0}
  */
-public final class Coordinate {
+public record Coordinate(double[] vec, double error, double adjustment, double height) {
     /** Number of axes of the Euclidean part. */
     public static final int DIMENSIONS = 8;
 
-    private final double[] vec;
-    private final double error;
-    private final double adjustment;
-    private final double height;
-
-    /**
-     * @param vec the Euclidean part; copied
-     * @param error estimated error of the coordinate, from {@code 0} (exact) to {@code 1.5} (unknown)
-     * @param adjustment a correction from recent measurements, may be negative
-     * @param height the distance from the core network, {@code > 0}
-     */
-    public Coordinate(double[] vec, double error, double adjustment, double height) {
-        this.vec = vec.clone();
-        this.error = error;
-        this.adjustment = adjustment;
-        this.height = height;
+    public Coordinate {
+        vec = vec.clone();
     }
 
     /** The first coordinate of every node. */
@@ -33,29 +24,9 @@ public final class Coordinate {
         return new Coordinate(new double[DIMENSIONS], Vivaldi.ERROR_MAX, 0, Vivaldi.HEIGHT_MIN);
     }
 
-    /** A copy of the Euclidean part. */
+    @Override
     public double[] vec() {
         return vec.clone();
-    }
-
-    /** One axis of the Euclidean part. */
-    double axis(int i) {
-        return vec[i];
-    }
-
-    /** The estimated error, {@code 0..1.5}. */
-    public double error() {
-        return error;
-    }
-
-    /** The correction from recent measurements. */
-    public double adjustment() {
-        return adjustment;
-    }
-
-    /** The distance from the core network. */
-    public double height() {
-        return height;
     }
 
     /** Whether it has {@link #DIMENSIONS} axes and only finite numbers. */
@@ -73,14 +44,15 @@ public final class Coordinate {
         return (long) ((adjusted > 0 ? adjusted : raw) * 1e9);
     }
 
-    static double seconds(long nanos) {
-        return nanos / 1_000_000_000L + nanos % 1_000_000_000L / 1e9;
+    double rawDistance(Coordinate other) {
+        return magnitude(minus(other)) + height + other.height;
     }
 
-    private double rawDistance(Coordinate other) {
+    /** The vector from the other coordinate to this one. */
+    double[] minus(Coordinate other) {
         double[] difference = new double[vec.length];
         for (int i = 0; i < vec.length; i++) difference[i] = vec[i] - other.vec[i];
-        return magnitude(difference) + height + other.height;
+        return difference;
     }
 
     static double magnitude(double[] vec) {

@@ -20,8 +20,8 @@ public record CoordinateMessage(@Nullable Coordinate place) implements Encodable
     public CoordinateMessage pass(Fields f) {
         if (!f.more(place != null)) return this;
         Coordinate passed = place == null ? Coordinate.origin() : place;
-        double[] vec = new double[Coordinate.DIMENSIONS];
-        for (int i = 0; i < vec.length; i++) vec[i] = pass(passed.axis(i), -MOST, MOST, f);
+        double[] vec = passed.vec();
+        for (int i = 0; i < vec.length; i++) vec[i] = pass(vec[i], -MOST, MOST, f);
         return new CoordinateMessage(new Coordinate(
                 vec,
                 pass(passed.error(), 0, 1.6, f),

@@ -47,7 +47,7 @@ public final class Coordinates implements Protocol<CoordinateMessage, Coordinate
 
     private final Vivaldi vivaldi;
     private final Map<Address, Place> places = new HashMap<>(); // of members that were asked; never iterated
-    private final List<Waiting> waiting = new ArrayList<>();
+    private final List<Waiting> waiting = new ArrayList<>(); // oldest first
     private long askedNanos;
     private int asked;
 
@@ -147,8 +147,6 @@ public final class Coordinates implements Protocol<CoordinateMessage, Coordinate
 
     @Override
     public long nextDeadlineNanos() {
-        long next = Long.MAX_VALUE;
-        for (Waiting one : waiting) next = Math.min(next, one.sinceNanos + ANSWER_NANOS);
-        return next;
+        return waiting.isEmpty() ? Long.MAX_VALUE : waiting.getFirst().sinceNanos + ANSWER_NANOS;
     }
 }

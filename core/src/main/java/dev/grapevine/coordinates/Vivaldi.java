@@ -3,15 +3,11 @@ package dev.grapevine.coordinates;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Computes this node's {@link Coordinate} from measured round trips: Vivaldi with height vectors (Dabek et al., SIGCOMM
  * 2004), the adjustment term of Lee et al. (2010), a median filter, and gravity (Ledlie et al., NSDI 2007) so that the
  * space does not drift. The results equal those of hashicorp/serf's coordinate/client.go bit for bit.
- *
- * <p>The coordinate is stored as plain numbers. An object is created only on demand, since a node measures with every
- * probe but sends its coordinate once a minute.
  */
 public final class Vivaldi {
     static final double ERROR_MAX = 1.5;
@@ -27,15 +23,9 @@ public final class Vivaldi {
     private final RandomGenerator random;
     private final Map<String, LatencyFilter> latencies = new HashMap<>(); // only looked up, never iterated
     private final double[] adjustments = new double[WINDOW];
-    private final double[] vec = new double[Coordinate.DIMENSIONS];
-    private final double[] direction = new double[Coordinate.DIMENSIONS];
-    private double error = ERROR_MAX;
-    private double adjustment;
-    private double height = HEIGHT_MIN;
+    private Coordinate own = ORIGIN;
     private int adjustmentIndex;
     private long resets;
-    /** The last result of {@link #own}; null after a change. */
-    private @Nullable Coordinate last;
 
     /** @param random picks a direction if two nodes have the same coordinate */
     public Vivaldi(RandomGenerator random) {
@@ -44,8 +34,6 @@ public final class Vivaldi {
 
     /** This node's coordinate. */
     public Coordinate own() {
-        Coordinate own = last;
-        if (own == null) last = own = new Coordinate(vec, error, adjustment, height);
         return own;
     }
 
@@ -74,18 +62,14 @@ public final class Vivaldi {
     /** The same, for callers that store the last round trips to the other node themselves. */
     boolean update(LatencyFilter filter, Coordinate other, long rttNanos) {
         if (!acceptable(other, rttNanos)) return false;
-        last = null;
-        double rtt = filter.add(Coordinate.seconds(rttNanos));
+        double rtt = filter.add(seconds(rttNanos));
         move(other, rtt);
         adjust(other, rtt);
         // Seen from the origin. The reference adds the heights in this order, and sums of doubles depend on the order.
-        double distance = fromOrigin();
-        force(-(distance / RHO) * (distance / RHO), ORIGIN);
-        if (!isFinite()) {
-            java.util.Arrays.fill(vec, 0);
-            error = ERROR_MAX;
-            adjustment = 0;
-            height = HEIGHT_MIN;
+        double distance = seconds(ORIGIN.distanceNanos(own));
+        force(-(distance / RHO) * (distance / RHO), ORIGIN, own.error());
+        if (!own.isValid()) {
+            own = ORIGIN;
             resets++;
         }
         return true;
@@ -95,70 +79,40 @@ public final class Vivaldi {
         return other.isValid() && rttNanos >= 0 && rttNanos <= MAX_RTT_NANOS;
     }
 
-    private boolean isFinite() {
-        double sum = error + adjustment + height;
-        for (double axis : vec) sum += Math.abs(axis);
-        return Double.isFinite(sum);
+    /** Rounds like the reference. */
+    private static double seconds(long nanos) {
+        return nanos / 1_000_000_000L + nanos % 1_000_000_000L / 1e9;
     }
 
     private void move(Coordinate other, double rtt) {
         double atLeast = Math.max(rtt, ZERO);
-        double distance = distance(other);
+        double distance = seconds(own.distanceNanos(other));
         double wrong = Math.abs(distance - atLeast) / atLeast;
-        double weight = error / Math.max(error + other.error(), ZERO);
-        error = Math.min(ERROR_MAX, CE * weight * wrong + error * (1 - CE * weight));
-        force(CC * weight * (atLeast - distance), other);
+        double weight = own.error() / Math.max(own.error() + other.error(), ZERO);
+        double error = Math.min(ERROR_MAX, CE * weight * wrong + own.error() * (1 - CE * weight));
+        force(CC * weight * (atLeast - distance), other, error);
     }
 
     private void adjust(Coordinate other, double rtt) {
-        adjustments[adjustmentIndex] = rtt - rawDistance(other);
+        adjustments[adjustmentIndex] = rtt - own.rawDistance(other);
         adjustmentIndex = (adjustmentIndex + 1) % WINDOW;
         double sum = 0;
         for (double one : adjustments) sum += one;
-        adjustment = sum / (2.0 * WINDOW);
+        own = new Coordinate(own.vec(), own.error(), sum / (2.0 * WINDOW), own.height());
     }
 
-    private double distance(Coordinate other) {
-        double raw = rawDistance(other);
-        return seconds(raw, raw + adjustment + other.adjustment());
-    }
-
-    /**
-     * The adjusted distance if it is positive, else the raw one; in seconds, rounded to whole nanoseconds like the
-     * reference.
-     */
-    private static double seconds(double raw, double adjusted) {
-        return Coordinate.seconds((long) ((adjusted > 0 ? adjusted : raw) * 1e9));
-    }
-
-    private double fromOrigin() {
-        double raw = point(ORIGIN) + ORIGIN.height() + height;
-        return seconds(raw, raw + adjustment);
-    }
-
-    private double rawDistance(Coordinate other) {
-        return point(other) + height + other.height();
-    }
-
-    /** Sets {@link #direction} from the other node to this one and returns its length. */
-    private double point(Coordinate other) {
-        for (int i = 0; i < vec.length; i++) direction[i] = vec[i] - other.axis(i);
-        return Coordinate.magnitude(direction);
-    }
-
-    private void force(double force, Coordinate other) {
-        double magnitude = point(other);
-        if (magnitude > ZERO) {
-            for (int i = 0; i < direction.length; i++) direction[i] *= 1 / magnitude;
-            height = Math.max((height + other.height()) * force / magnitude + height, HEIGHT_MIN);
-        } else {
-            double length = 0;
-            while (length <= ZERO) {
-                for (int i = 0; i < direction.length; i++) direction[i] = random.nextDouble() - 0.5;
-                length = Coordinate.magnitude(direction);
-            }
-            for (int i = 0; i < direction.length; i++) direction[i] *= 1 / length;
+    /** Moves this node away from the other one, to a coordinate with this error. */
+    private void force(double force, Coordinate other, double error) {
+        double[] direction = own.minus(other);
+        double length = Coordinate.magnitude(direction);
+        double height = own.height();
+        if (length > ZERO) height = Math.max((height + other.height()) * force / length + height, HEIGHT_MIN);
+        while (length <= ZERO) {
+            for (int i = 0; i < direction.length; i++) direction[i] = random.nextDouble() - 0.5;
+            length = Coordinate.magnitude(direction);
         }
-        for (int i = 0; i < vec.length; i++) vec[i] += direction[i] * force;
+        double[] vec = own.vec();
+        for (int i = 0; i < vec.length; i++) vec[i] += direction[i] * (1 / length) * force;
+        own = new Coordinate(vec, error, own.adjustment(), height);
     }
 }

@@ -22,17 +22,20 @@ final class Contents implements Transfers.Owner {
     /** A message that no longer waits for its content. The content is {@code here}, or no member has it any more. */
     record Ended(Feed feed, long sequence, boolean here) {}
 
-    private record Waiting(Feed feed, long sequence) {}
+    private record Waiting(Feed feed, long sequence) {
+        Feed.@Nullable Kept kept() {
+            return feed.kept.get(sequence);
+        }
+    }
 
     private record Stored(Content content, long sinceNanos, long untilNanos) {}
 
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
     private static final long GRACE_NANOS = 1_000_000_000L; // for members to request a content just published
     private static final long SERVED_BYTES = 1 << 20; // at a time, so that other work does not wait
-    private static final int ENOUGH = 3; // members without it, to call it lost
 
     private final TopicTurn turn;
-    private final Transfers transfers;
+    final Transfers transfers;
     private final long maxBytes;
     private final Map<ContentId, Stored> stored = new LinkedHashMap<>(); // oldest first
     private final Map<ContentId, List<Waiting>> fetching = new LinkedHashMap<>();
@@ -52,8 +55,7 @@ final class Contents implements Transfers.Owner {
 
     @Override
     public long distanceNanos(Address peer) {
-        PeerLink link = turn.peers.get(peer);
-        return link == null ? Long.MAX_VALUE : link.distanceNanos;
+        return turn.distanceNanos(peer);
     }
 
     /**
@@ -145,23 +147,10 @@ final class Contents implements Transfers.Owner {
         for (Stored one : List.copyOf(stored.values())) if (one.untilNanos() <= turn.nowNanos) drop(one);
         // These transfers did not start because there were too many, or were dropped for lack of memory.
         fetching.forEach((id, waiting) -> {
-            Feed.Kept kept =
-                    waiting.getFirst().feed().kept.get(waiting.getFirst().sequence());
+            Feed.Kept kept = waiting.getFirst().kept();
             if (kept != null && !stored.containsKey(id) && !transfers.isFetching(id))
                 transfers.fetch(id, kept.from, turn.nowNanos);
         });
-    }
-
-    void received(Address from, TransferMessage message) {
-        transfers.received(from, message, turn.nowNanos);
-    }
-
-    void gone(Address peer) {
-        transfers.gone(peer, turn.nowNanos);
-    }
-
-    long nextDeadlineNanos() {
-        return transfers.nextDeadlineNanos();
     }
 
     /**
@@ -184,33 +173,29 @@ final class Contents implements Transfers.Owner {
             switch (effect) {
                 case Transfers.Effect.Send(Address to, TransferMessage message) ->
                     turn.send(to, new TopicMessage.Transfer(message));
-                case Transfers.Effect.Arrived(Content content, Address from) -> {
-                    long untilNanos = turn.nowNanos;
-                    for (Waiting one : fetching.getOrDefault(content.id(), List.of())) {
-                        Feed.Kept kept = one.feed().kept.get(one.sequence());
-                        if (kept != null)
-                            untilNanos = Math.max(
-                                    untilNanos,
-                                    kept.bornNanos + one.feed().source.windowNanos());
-                    }
-                    keep(content, untilNanos);
-                    end(content.id(), true, ended);
-                }
+                case Transfers.Effect.Arrived(Content content, Address from) -> arrived(content, ended);
                 case Transfers.Effect.Stuck(ContentId id, int absent) -> {
-                    if (absent >= Math.min(ENOUGH, Math.max(1, turn.view - 1))) {
-                        transfers.cancel(id, turn.nowNanos);
-                        end(id, false, ended);
-                    } else {
-                        requestFromOthers(id);
-                    }
+                    if (absent < turn.witnesses()) requestFromOthers(id);
+                    else lost(id, ended);
                 }
             }
         }
     }
 
-    private void end(ContentId id, boolean here, List<Ended> ended) {
-        for (Waiting one : fetching.getOrDefault(id, List.of())) ended.add(new Ended(one.feed(), one.sequence(), here));
-        if (!here) fetching.remove(id);
+    private void arrived(Content content, List<Ended> ended) {
+        long untilNanos = turn.nowNanos;
+        for (Waiting one : fetching.getOrDefault(content.id(), List.of())) {
+            Feed.Kept kept = one.kept();
+            if (kept != null) untilNanos = Math.max(untilNanos, kept.bornNanos + one.feed.source.windowNanos());
+            ended.add(new Ended(one.feed, one.sequence, true));
+        }
+        keep(content, untilNanos);
+    }
+
+    private void lost(ContentId id, List<Ended> ended) {
+        transfers.cancel(id, turn.nowNanos);
+        for (Waiting one : fetching.getOrDefault(id, List.of())) ended.add(new Ended(one.feed, one.sequence, false));
+        fetching.remove(id);
     }
 
     /** All peers known to have the content failed. Tries the publisher, the neighbours and random members. */

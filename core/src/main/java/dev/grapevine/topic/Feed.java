@@ -127,10 +127,10 @@ final class Feed {
     long countedTo; // counted as arrived or missed up to here
     long pushedTo; // newest pushed one; gaps before it were requested
 
-    Feed(Source source, long key, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
+    Feed(Source source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
         this.sinceNanos = sinceNanos;
         this.source = source;
-        this.key = key;
+        key = source.key();
         this.own = own;
         touchedNanos = nowNanos;
         newestNanos = bornNanos;

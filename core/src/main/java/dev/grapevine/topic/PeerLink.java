@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Want;
 import java.util.ArrayList;
@@ -46,8 +47,6 @@ final class PeerLink {
             last = sequence;
         }
     }
-
-    private record Id(long source, long sequence) {}
 
     final Address address;
     final List<TopicMessage> outbox = new ArrayList<>(); // they share the next packet
@@ -111,10 +110,6 @@ final class PeerLink {
         }
         flights.subList(left, flights.size()).clear();
         if (flights.isEmpty()) lagging = false;
-    }
-
-    void settled(long source) {
-        settled(source, 0, Long.MAX_VALUE);
     }
 
     /** The newest push of {@code first..last} without a confirmation. */

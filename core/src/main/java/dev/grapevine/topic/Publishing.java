@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.transfer.Content;
+import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Member;
@@ -16,11 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Publishes this node's own messages once flow control allows it, and counts the reports of members that have them. */
 final class Publishing {
-    record Waiting(long command, Feed feed, TopicCommand.Publish what) {
-        int bytes() {
-            return what.bytes().length;
-        }
-    }
+    private record Waiting(long command, TopicCommand.Publish what) {}
 
     private static final class Own {
         final Feed feed;
@@ -43,18 +41,20 @@ final class Publishing {
     private final Redundancy redundancy;
     private final Contents contents;
     private final Store store;
+    private final Tree tree;
     private final Map<Source, Own> own = new LinkedHashMap<>(); // by topic and settings, for any generation
     private final Set<Own> busy = new LinkedHashSet<>(); // those with waiting messages
-    private final LinkedHashMap<Long, Long> inquired =
-            new LinkedHashMap<>(); // by source: its publisher wants a report once all is here up to that message
+    // By source: its publisher wants a report once all is here up to that message.
+    private final LinkedHashMap<Long, Long> inquired = new LinkedHashMap<>();
     private int waiting;
     private long waitingBytes;
 
-    Publishing(TopicTurn turn, Redundancy redundancy, Contents contents, Store store) {
+    Publishing(TopicTurn turn, Redundancy redundancy, Contents contents, Store store, Tree tree) {
         this.turn = turn;
         this.redundancy = redundancy;
         this.contents = contents;
         this.store = store;
+        this.tree = tree;
     }
 
     void publish(long command, TopicCommand.Publish publish) {
@@ -63,42 +63,55 @@ final class Publishing {
         Source what = new Source(publish.topic(), turn.self, 0, guarantee, reliable ? publish.retentionMillis() : 0);
         long bytes = publish.bytes().length;
         if (waiting >= MAX_WAITING || waiting > 0 && waitingBytes + bytes > MAX_WAITING_BYTES) {
-            turn.refuse(
-                    command,
-                    "topic " + what.topic() + " has " + waiting + " messages waiting (" + waitingBytes
-                            + " bytes): publish again when earlier ones are accepted");
+            String reason = "topic " + what.topic() + " has " + waiting + " messages waiting (" + waitingBytes
+                    + " bytes): publish again when earlier ones are accepted";
+            turn.effects.add(new Effect.Refuse<>(command, reason));
             return;
         }
         Own of = own.get(what);
         if (of == null) of = open(what);
-        of.waiting.add(new Waiting(command, of.feed, publish));
+        of.waiting.add(new Waiting(command, publish));
         busy.add(of);
         waiting++;
         waitingBytes += bytes;
     }
 
     private Own open(Source what) {
-        Source source = what.inLife(turn.generation);
-        Own of = new Own(store.open(source, source.key(), true, turn.nowNanos));
+        Own of = new Own(store.open(what.inLife(turn.generation), turn.nowNanos));
         own.put(what, of);
         return of;
     }
 
-    /** The next message that may be published; null if there is none. */
-    @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // the loop ends after the change
-    @Nullable
-    Waiting next() {
-        if (waiting == 0) return null;
-        for (Own of : busy) {
-            Waiting first = of.waiting.getFirst();
-            if (!isOpen(of, first.bytes())) continue;
-            of.waiting.removeFirst();
+    /** Publishes the waiting messages that flow control allows. */
+    void pump() {
+        for (Own of; waiting > 0 && (of = nextOpen()) != null; ) {
+            Waiting first = of.waiting.removeFirst();
             if (of.waiting.isEmpty()) busy.remove(of);
             waiting--;
-            waitingBytes -= first.bytes();
+            waitingBytes -= first.what.bytes().length;
             if (of.firstNanos == Long.MIN_VALUE) of.firstNanos = turn.nowNanos;
-            return first;
+            publishNow(of.feed, first);
         }
+    }
+
+    private void publishNow(Feed feed, Waiting next) {
+        long sequence = feed.highest + 1;
+        feed.see(sequence);
+        Content large = next.what.large();
+        if (large != null) contents.keep(large, turn.nowNanos + feed.source.windowNanos());
+        byte[] bytes = large == null ? next.what.bytes() : new byte[0];
+        ContentId id = large == null ? null : large.id();
+        Address self = turn.moment().self().address();
+        store.keep(feed, sequence, new Feed.Kept(bytes, id, 0, self, true, turn.nowNanos, turn.nowNanos));
+        turn.published++;
+        turn.effects.add(new Effect.Answer<>(next.command, new TopicCommand.Published(feed.source, sequence)));
+        store.deliver(feed, sequence);
+        tree.plan(feed);
+        tree.spread(feed, sequence, null);
+    }
+
+    private @Nullable Own nextOpen() {
+        for (Own of : busy) if (isOpen(of, of.waiting.getFirst().what.bytes().length)) return of;
         turn.setIfUnset(Every.PUMP, turn.nowNanos + turn.settings.ackNanos());
         return null;
     }
@@ -133,7 +146,7 @@ final class Publishing {
             busy.remove(before);
             if (before.waiting.isEmpty()) continue;
             Own next = open(entry.getKey());
-            for (Waiting one : before.waiting) next.waiting.add(new Waiting(one.command(), next.feed, one.what()));
+            next.waiting.addAll(before.waiting);
             busy.add(next);
         }
     }
@@ -149,15 +162,15 @@ final class Publishing {
     void ask(long command, TopicCommand.Ask ask) {
         Own of = own.get(ask.source().inLife(0));
         if (of == null || !of.feed.source.equals(ask.source()) || !of.feed.kept.containsKey(ask.sequence())) {
-            turn.refuse(command, "message " + ask.sequence() + " is not kept any more");
+            turn.effects.add(new Effect.Refuse<>(command, "message " + ask.sequence() + " is not kept any more"));
             return;
         }
         int have = 1;
         for (long low : of.reported.values()) if (low >= ask.sequence()) have++;
-        turn.answer(command, new Delivery(ask.sequence(), have, turn.view));
+        turn.effects.add(new Effect.Answer<>(command, new Delivery(ask.sequence(), have, turn.view)));
         if (have >= turn.view || turn.nowNanos < of.inquireNanos) return;
         of.inquireNanos = turn.nowNanos + turn.settings.retryNanos();
-        turn.sendToAll(new TopicMessage.Inquire(of.feed.key, ask.sequence()));
+        turn.effects.add(new Effect.SendToAll<>(new TopicMessage.Inquire(of.feed.key, ask.sequence())));
     }
 
     void onInquiry(TopicMessage.Inquire inquiry) {

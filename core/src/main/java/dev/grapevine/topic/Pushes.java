@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Id;
+import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Held;
@@ -51,17 +53,9 @@ final class Pushes {
 
     void push(Feed feed, long sequence, Feed.Kept kept, Address to, boolean requested) {
         Feed.Link place = requested ? null : feed.linkOrNull(to);
-        turn.send(
-                to,
-                new TopicMessage.Payload(
-                        feed.key,
-                        place != null && place.isKnown() ? null : feed.source,
-                        sequence,
-                        kept.hops,
-                        turn.ageMillis(kept.bornNanos - kept.sleptNanos),
-                        requested,
-                        kept.bytes,
-                        kept.content));
+        Source source = place != null && place.isKnown() ? null : feed.source;
+        int age = turn.ageMillis(kept.bornNanos - kept.sleptNanos);
+        turn.send(to, new Payload(feed.key, source, sequence, kept.hops, age, requested, kept.bytes, kept.content));
         if (requested) return;
         long due = turn.nowNanos
                 + turn.stretched(feed.isReliable() ? turn.settings.retryNanos() : turn.settings.graftNanos())
@@ -95,7 +89,7 @@ final class Pushes {
             Feed.Kept kept = entry.getValue();
             long sequence = entry.getKey();
             if (served >= MAX_SERVED || served > 0 && bytes + kept.bytes.length > MAX_SERVED_BYTES) {
-                repairs.sendTops(to, feed); // so that the peer can request more
+                repairs.sendTops(to, List.of(feed)); // so that the peer can request more
                 return;
             }
             // The message is already on its way: the request crossed it, or is a repetition.
@@ -205,26 +199,17 @@ final class Pushes {
             link.unacked = 0;
             link.ackWaits = 0;
             List<Acked> acked = new ArrayList<>();
-            for (Feed feed : link.acksDue) {
-                acked.add(
-                        feed.isReliable()
-                                ? new Acked(feed.key, feed.low, newest(feed))
-                                : new Acked(feed.key, feed.highest, List.of()));
-                if (acked.size() < MAX_ANNOUNCED) continue;
-                turn.send(link.address, new TopicMessage.Ack(acked));
-                acked = new ArrayList<>();
-            }
+            for (Feed feed : link.acksDue) acked.add(acked(feed));
             link.acksDue.clear();
-            if (!acked.isEmpty()) turn.send(link.address, new TopicMessage.Ack(acked));
+            turn.send(link.address, acked, MAX_ANNOUNCED, TopicMessage.Ack::new);
         }
     }
 
-    private static List<Long> newest(Feed feed) {
-        if (feed.above.isEmpty()) return List.of();
-        return feed.above.descendingSet().stream()
-                .limit(TopicMessage.MAX_OTHERS)
-                .toList()
-                .reversed();
+    private static Acked acked(Feed feed) {
+        if (!feed.isReliable()) return new Acked(feed.key, feed.highest, List.of());
+        if (feed.above.isEmpty()) return new Acked(feed.key, feed.low, List.of());
+        List<Long> newest = feed.above.reversed().stream().limit(TopicMessage.MAX_OTHERS).toList();
+        return new Acked(feed.key, feed.low, newest.reversed());
     }
 
     void onAck(Address from, Acked acked) {
@@ -248,7 +233,8 @@ final class Pushes {
         for (long other : acked.others()) {
             Feed.Kept kept = feed.kept.get(other);
             if (kept != null) kept.knownBy(from);
-            else if (!feed.own && !feed.hasSeen(other)) repairs.missing(feed, other, from, turn.settings.graftNanos());
+            else if (!feed.own && !feed.hasSeen(other) && (!feed.isReliable() || other <= feed.low + Feed.AHEAD))
+                repairs.missing(new Id(feed.key, other), from, turn.settings.graftNanos());
         }
     }
 

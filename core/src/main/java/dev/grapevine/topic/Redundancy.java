@@ -18,7 +18,7 @@ import java.util.List;
  * second, each node corrects its number for the measurements and the byte limit.
  */
 final class Redundancy {
-    static final long WINDOW_NANOS = 1_000_000_000L;
+    private static final long WINDOW_NANOS = 1_000_000_000L;
     private static final double LEAST_FAILURES = 0.01; // too few messages were measured to trust a lower rate
     private static final double MOST_FAILURES = 0.95;
     private static final double NEWEST = 1 / 256.0; // weight of one message
@@ -32,22 +32,17 @@ final class Redundancy {
     private final TopicTurn turn;
     private final TopicAim aim;
     private double failures = 0.05; // m; an initial guess
-    private double fanout = MOST; // until measured
+    double fanout = MOST; // a, on average; MOST until measured
     private double coverage = 1; // measured share of published messages that arrived
     private double correction; // correction above the set point
     private long spread; // messages announced in this window
     private long bytesBefore;
-    private int unmet;
-    private int met;
-    private boolean contradicted;
+    private boolean contradicted; // as last reported
+    private int otherwise; // windows in a row that say the opposite
 
     Redundancy(TopicTurn turn) {
         this.turn = turn;
         this.aim = turn.settings.aim();
-    }
-
-    boolean isSet() {
-        return aim.isSet();
     }
 
     private void arm() {
@@ -58,26 +53,22 @@ final class Redundancy {
 
     /** A new message arrived, from the parent in the tree or from another peer. */
     void arrived(boolean byTree) {
-        if (!isSet()) return;
+        if (!aim.isSet()) return;
         failures += NEWEST * ((byTree ? 0 : 1) - failures);
         arm();
     }
 
-    /** The {@code candidates} that receive an announcement, a different choice for each message. */
+    /** The {@code candidates} that receive an announcement, a different choice for each message. Reorders them. */
     List<Address> choose(List<Address> candidates, long key, long sequence) {
-        if (!isSet()) return candidates;
+        if (!aim.isSet()) return candidates;
         arm();
         spread++;
         long draw = Hash.mix(key ^ Hash.mix(sequence));
         double share = (draw >>> 11) * 0x1p-53;
         int wanted = (int) fanout + (share < fanout - (int) fanout ? 1 : 0);
-        List<Address> chosen = candidates;
-        if (wanted < candidates.size()) {
-            List<Address> mixed = new ArrayList<>(candidates);
-            mixed.sort(Comparator.comparingLong(peer -> Hash.mix(draw ^ peer.hashCode())));
-            chosen = mixed.subList(0, wanted);
-        }
-        return chosen;
+        if (wanted >= candidates.size()) return candidates;
+        candidates.sort(Comparator.comparingLong(peer -> Hash.mix(draw ^ peer.hashCode())));
+        return candidates.subList(0, wanted);
     }
 
     /** Whether publishers must wait for the byte limit. */
@@ -143,17 +134,12 @@ final class Redundancy {
         double lacking = setPoint - Math.min(fanout, most);
         boolean cannot = aim.coverage() > 0 && lacking > SLACK && (isTight || isTooLow() || setPoint > most)
                 || fanout == 0 && spent > aim.bytesPerSecond();
-        unmet = cannot ? unmet + 1 : 0;
-        met = cannot ? 0 : met + 1;
-        if (contradicted ? met < SURE : unmet < SURE) return;
+        otherwise = cannot == contradicted ? 0 : otherwise + 1;
+        if (otherwise < SURE) return;
+        otherwise = 0;
         contradicted = !contradicted;
         long needed = spent + (long) (Math.max(0, setPoint - fanout) * HELD_BYTES * spread);
         double expected = Math.min(coverage, 1 - Math.pow(failing(), Math.min(fanout, most) + 1));
         turn.publish(new TopicEvent.Aimed(aim, !contradicted, needed, expected));
-    }
-
-    /** Average number of neighbours outside the tree that receive an announcement. */
-    double fanout() {
-        return fanout;
     }
 }

@@ -1,10 +1,11 @@
 package dev.grapevine.topic;
 
+import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Gone;
 import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Top;
-import dev.grapevine.topic.TopicTurn.Timer;
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,39 +23,25 @@ final class Repairs {
     private static final int MISSES_TO_GRAFT = 2;
     private static final int MAX_GAP = 512;
     private static final int MAX_SOURCES = 1_024;
-    private static final int WITNESSES = 3;
     private static final int CATCH_UP = 64; // messages per request
     private static final int FEEDS_PER_HASH = 16;
 
-    /**
-     * A node's knowledge of a missing message at the moment when it arrived.
-     *
-     * @param announcers peers that also have it
-     * @param grafted whether the request also asked to join the tree
-     * @param waitedNanos how long it was missing; 0 if it was not
-     */
-    record Found(List<Address> announcers, boolean grafted, long waitedNanos) {}
-
-    private record Id(long source, long sequence) {}
-
-    private static final class Missing {
-        final List<Address> announcers = new ArrayList<>(2);
+    /** A node's knowledge of a missing message. */
+    static final class Missing {
+        final List<Address> announcers = new ArrayList<>(2); // peers that have it
         final long sinceNanos;
         long patientNanos; // no request before then, if the parent still pushes
         int tries;
         long requestedNanos = Long.MIN_VALUE;
+        boolean graft; // whether the last request also asked to join the tree
 
         @Nullable
         Address requested;
-
-        boolean graft;
 
         Missing(long sinceNanos) {
             this.sinceNanos = sinceNanos;
         }
     }
-
-    private record Asked(Address peer, long atNanos) {}
 
     /** A request for messages up to {@code last}, to a peer that has them up to {@code top}. */
     private record Catching(Address peer, long atNanos, long last, long top) {}
@@ -65,14 +52,15 @@ final class Repairs {
     private final TopicTurn turn;
     private final Store store;
     private final LinkedHashMap<Id, Missing> missing = new LinkedHashMap<>();
-    private final LinkedHashMap<Long, Asked> grafting =
-            new LinkedHashMap<>(); // the link about to join each source's tree
+    private final LinkedHashMap<Long, Long> grafting = new LinkedHashMap<>(); // when a link began to join a tree
     private final LinkedHashMap<Long, Verdict> verdicts = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Catching> requested = new LinkedHashMap<>(); // the last request for each source
     private long comparedNanos = Long.MIN_VALUE / 2;
     private int fruitless; // comparisons that brought nothing, in a row
     private long heardWhenCompared = -1;
-    private long digestUntilNanos = Long.MAX_VALUE;
+    private long digestNanos = Long.MIN_VALUE / 2; // when the digest was computed
+    long digestUntilNanos = Long.MAX_VALUE; // when it may change, even if nothing happens until then
+    int digest;
 
     Repairs(TopicTurn turn, Store store) {
         this.turn = turn;
@@ -81,44 +69,35 @@ final class Repairs {
 
     // ---- single messages
 
-    void missing(Held held, Address from, long delayNanos) {
-        missing(new Id(held.source(), held.sequence()), from, delayNanos);
-    }
-
-    void missing(Feed feed, long sequence, Address from, long delayNanos) {
-        if (!feed.isReliable() || sequence <= feed.low + Feed.AHEAD)
-            missing(new Id(feed.key, sequence), from, delayNanos);
-    }
-
-    private @Nullable Missing missing(Id id, Address from, long delayNanos) {
+    /** {@code from} has a message that this node lacks. Returns null if too many are missing. */
+    @Nullable
+    Missing missing(Id id, Address from, long delayNanos) {
         Missing entry = missing.get(id);
         if (entry == null) {
             if (missing.size() >= MAX_MISSING) return null;
             entry = new Missing(turn.nowNanos);
             missing.put(id, entry);
-            turn.timers.set(
-                    new Timer.MissingDue(id.source(), id.sequence()), turn.nowNanos + turn.stretched(delayNanos));
+            turn.timers.set(id, turn.nowNanos + turn.stretched(delayNanos));
         }
         if (entry.announcers.size() < MAX_ANNOUNCERS && !entry.announcers.contains(from)) entry.announcers.add(from);
         return entry;
     }
 
     /** Requests a message from {@code from} and joins the tree there, unless another request is open. */
-    boolean requestAtOnce(Held held, Address from) {
-        Id id = new Id(held.source(), held.sequence());
+    boolean requestAtOnce(Id id, Address from) {
         Missing known = missing.get(id);
         if (known != null && known.requested != null) return false;
-        Asked first = grafting.get(held.source());
+        Long first = grafting.get(id.source());
         // The link that is about to join will bring this message too.
-        if (first != null && turn.nowNanos - first.atNanos() < turn.stretched(turn.settings.retryNanos())) return false;
+        if (first != null && turn.nowNanos - first < turn.stretched(turn.settings.retryNanos())) return false;
         Missing entry = missing(id, from, turn.settings.retryNanos());
         if (entry == null) return false;
         if (grafting.size() > MAX_SOURCES) grafting.pollFirstEntry();
-        grafting.put(held.source(), new Asked(from, turn.nowNanos));
-        Feed feed = turn.feeds.get(held.source());
+        grafting.put(id.source(), turn.nowNanos);
+        Feed feed = turn.feeds.get(id.source());
         // Later messages may be on their way to others before the new parent learns of this link.
-        boolean newest = feed == null || held.sequence() >= feed.highest;
-        request(id, newest ? held.sequence() + CATCH_UP - 1 : held.sequence(), entry, from, true);
+        boolean newest = feed == null || id.sequence() >= feed.highest;
+        request(id, newest ? id.sequence() + CATCH_UP - 1 : id.sequence(), entry, from, true);
         return true;
     }
 
@@ -127,8 +106,7 @@ final class Repairs {
      *
      * @param graft whether this node should receive the next messages by push
      */
-    void requestAgain(Held held, Address from, boolean graft) {
-        Id id = new Id(held.source(), held.sequence());
+    void requestAgain(Id id, Address from, boolean graft) {
         Missing entry = missing(id, from, turn.settings.retryNanos());
         if (entry == null) return;
         // The answer may be on its way. If not, the timer sends the next request.
@@ -147,17 +125,16 @@ final class Repairs {
         if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // it may push again
         turn.send(of, new TopicMessage.Want(id.source(), id.sequence(), last, graft));
         long wait = turn.stretched(turn.settings.requestNanos()) << Math.clamp(entry.tries - 5, 0, 4);
-        turn.timers.set(new Timer.MissingDue(id.source(), id.sequence()), turn.nowNanos + wait);
+        turn.timers.set(id, turn.nowNanos + wait);
     }
 
-    void missingDue(long source, long sequence) {
-        Id id = new Id(source, sequence);
+    void missingDue(Id id) {
         Missing entry = missing.get(id);
         if (entry == null) return;
-        Feed feed = turn.feeds.get(source);
+        Feed feed = turn.feeds.get(id.source());
         if (entry.announcers.isEmpty()
                 || entry.tries >= MAX_TRIES
-                || feed != null && (feed.own || feed.hasSeen(sequence))) {
+                || feed != null && (feed.own || feed.hasSeen(id.sequence()))) {
             missing.remove(id); // later announcements and comparisons can find it again
             return;
         }
@@ -165,7 +142,7 @@ final class Repairs {
                 && entry.tries == 0
                 && feed.pushedNanos > entry.sinceNanos
                 && turn.nowNanos < entry.patientNanos) {
-            turn.timers.set(new Timer.MissingDue(source, sequence), entry.patientNanos);
+            turn.timers.set(id, entry.patientNanos);
             return;
         }
         Address next = nearest(entry, feed == null ? null : feed.parent);
@@ -187,13 +164,8 @@ final class Repairs {
         Address nearest = entry.announcers.getFirst();
         if (entry.tries > 0) return nearest;
         if (parent != null && entry.announcers.contains(parent)) return parent;
-        for (Address one : entry.announcers) if (distance(one) < distance(nearest)) nearest = one;
+        for (Address one : entry.announcers) if (turn.distanceNanos(one) < turn.distanceNanos(nearest)) nearest = one;
         return nearest;
-    }
-
-    private long distance(Address peer) {
-        PeerLink link = turn.peers.get(peer);
-        return link == null ? Long.MAX_VALUE : link.distanceNanos;
     }
 
     /**
@@ -205,11 +177,11 @@ final class Repairs {
                 turn.settings.retryNanos() + Math.min(feed.hops, 32) * turn.settings.ackNanos() + 2 * feed.lagNanos;
         long due = turn.nowNanos + turn.stretched(waitNanos);
         for (long sequence = first; sequence <= last; sequence++) {
-            Missing entry = missing.get(new Id(feed.key, sequence));
+            Id id = new Id(feed.key, sequence);
+            Missing entry = missing.get(id);
             if (entry == null || entry.tries > 0 || entry.patientNanos != 0) continue;
-            Timer timer = new Timer.MissingDue(feed.key, sequence);
-            entry.patientNanos = turn.timers.deadlineNanos(timer);
-            turn.setNoLater(timer, due);
+            entry.patientNanos = turn.timers.deadlineNanos(id);
+            turn.setNoLater(id, due);
         }
     }
 
@@ -219,14 +191,14 @@ final class Repairs {
         long due = turn.nowNanos + turn.stretched(turn.settings.ackNanos() / 2);
         for (long sequence = start; sequence <= last; sequence++) {
             if (feed.above.contains(sequence)) continue;
-            Missing entry = missing(new Id(feed.key, sequence), from, turn.settings.ackNanos() / 2);
-            Timer timer = new Timer.MissingDue(feed.key, sequence);
+            Id id = new Id(feed.key, sequence);
+            Missing entry = missing(id, from, turn.settings.ackNanos() / 2);
             // The message was announced, and now it is clear that the tree lost it. For reliable messages the parent
             // notices too and repeats them.
-            if (entry != null && entry.tries == 0 && !feed.isReliable() && turn.timers.deadlineNanos(timer) > due) {
+            if (entry != null && entry.tries == 0 && !feed.isReliable() && turn.timers.deadlineNanos(id) > due) {
                 entry.announcers.remove(from);
                 entry.announcers.addFirst(from);
-                turn.timers.set(timer, due);
+                turn.timers.set(id, due);
             }
         }
     }
@@ -245,13 +217,14 @@ final class Repairs {
             turn.measured(turn.nowNanos - entry.requestedNanos + turn.settings.ackNanos());
     }
 
-    /** A missing message arrived. */
-    Found found(long source, long sequence) {
+    /** A message arrived. Returns null if it was not missing. */
+    @Nullable
+    Missing found(long source, long sequence) {
         Missing entry = missing.isEmpty() ? null : missing.remove(new Id(source, sequence));
-        if (entry == null) return new Found(List.of(), false, 0);
-        turn.timers.cancel(new Timer.MissingDue(source, sequence));
+        if (entry == null) return null;
+        turn.timers.cancel(new Id(source, sequence));
         if (entry.graft) grafting.remove(source);
-        return new Found(entry.announcers, entry.graft, turn.nowNanos - entry.sinceNanos);
+        return entry;
     }
 
     void gone(Address peer) {
@@ -259,15 +232,11 @@ final class Repairs {
             entry.announcers.remove(peer);
             if (!peer.equals(entry.requested)) return;
             entry.requested = null;
-            turn.timers.set(new Timer.MissingDue(id.source(), id.sequence()), turn.nowNanos);
+            turn.timers.set(id, turn.nowNanos);
         });
     }
 
     // ---- comparisons
-
-    private boolean isCompared(Feed feed) {
-        return isCompared(feed, turn.forgottenNanos);
-    }
 
     private boolean isCompared(Feed feed, long sinceNanos) {
         return feed.isReliable() && feed.newestNanos > sinceNanos && turn.nowNanos < comparedUntilNanos(feed);
@@ -286,23 +255,23 @@ final class Repairs {
         return false;
     }
 
-    // Only quiet sources count: with steady traffic no two nodes ever have the same messages.
-    int digest() {
-        long digest = 0;
+    /**
+     * Only quiet sources count: with steady traffic no two nodes ever have the same messages. This takes a walk over all
+     * sources, so it is left out if nothing has changed.
+     */
+    void refreshDigest() {
+        if (turn.nowNanos < digestUntilNanos || turn.nowNanos - digestNanos < turn.settings.settleNanos() / 8) return;
+        digestNanos = turn.nowNanos;
         digestUntilNanos = Long.MAX_VALUE;
+        long all = 0;
         for (Feed feed : turn.feeds.values()) {
-            if (!isCompared(feed)) continue;
+            if (!isCompared(feed, turn.forgottenNanos)) continue;
             long quietNanos = feed.touchedNanos + 4 * turn.settings.settleNanos();
             boolean isQuiet = turn.nowNanos >= quietNanos;
-            if (isQuiet) digest ^= Hash.mix(feed.key ^ Hash.mix(feed.low));
+            if (isQuiet) all ^= Hash.mix(feed.key ^ Hash.mix(feed.low));
             digestUntilNanos = Math.min(digestUntilNanos, isQuiet ? comparedUntilNanos(feed) : quietNanos);
         }
-        return (int) (digest ^ digest >>> 32);
-    }
-
-    /** When the digest changes, even if nothing happens until then. */
-    long digestUntilNanos() {
-        return digestUntilNanos;
+        digest = Long.hashCode(all);
     }
 
     private long top(Feed feed) {
@@ -321,9 +290,8 @@ final class Repairs {
         comparedNanos = turn.nowNanos;
         int count = 1;
         while (count < TopicMessage.MAX_HASHES && count * FEEDS_PER_HASH < turn.feeds.size()) count *= 2;
-        turn.send(
-                peer,
-                new TopicMessage.Compare(turn.ageMillis(turn.forgottenNanos), hashes(count, turn.forgottenNanos)));
+        long sinceNanos = turn.forgottenNanos;
+        turn.send(peer, new TopicMessage.Compare(turn.ageMillis(sinceNanos), hashes(count, sinceNanos)));
     }
 
     private List<Integer> hashes(int count, long sinceNanos) {
@@ -331,9 +299,7 @@ final class Repairs {
         for (Feed feed : turn.feeds.values())
             if (isCompared(feed, sinceNanos))
                 hashes[(int) feed.key & count - 1] ^= (int) Hash.mix(feed.key ^ Hash.mix(top(feed)));
-        List<Integer> all = new ArrayList<>(count);
-        for (int hash : hashes) all.add(hash);
-        return all;
+        return Arrays.stream(hashes).boxed().toList();
     }
 
     void onCompare(Address from, int ageMillis, List<Integer> theirs) {
@@ -348,20 +314,14 @@ final class Repairs {
             int hash = (int) feed.key & theirs.size() - 1;
             if (isCompared(feed, sinceNanos) && !ours.get(hash).equals(theirs.get(hash))) differing.add(feed);
         }
-        sendTops(from, differing.toArray(Feed[]::new));
+        sendTops(from, differing);
     }
 
     /** Informs a peer up to where this node has the messages. */
-    void sendTops(Address to, Feed... feeds) {
-        int most = Math.max(1, (turn.moment().datagramBytes() - 8) / 18);
+    void sendTops(Address to, List<Feed> feeds) {
         List<Top> tops = new ArrayList<>();
-        for (Feed feed : feeds) {
-            tops.add(new Top(feed.key, top(feed)));
-            if (tops.size() < most) continue;
-            turn.send(to, new TopicMessage.Tops(tops));
-            tops = new ArrayList<>();
-        }
-        if (!tops.isEmpty()) turn.send(to, new TopicMessage.Tops(tops));
+        for (Feed feed : feeds) tops.add(new Top(feed.key, top(feed)));
+        turn.send(to, tops, Math.max(1, (turn.moment().datagramBytes() - 8) / 18), TopicMessage.Tops::new);
     }
 
     void onTop(Address from, Top theirs) {
@@ -411,15 +371,16 @@ final class Repairs {
     void onGone(Address from, Gone gone) {
         Source source = gone.source();
         long key = source.key();
-        long bornNanos =
-                turn.nowNanos - gone.ageMillis() * 1_000_000L; // an answer, so it did not wait while this node slept
+        // An answer, so it did not wait while this node slept.
+        long bornNanos = turn.nowNanos - gone.ageMillis() * 1_000_000L;
+        long sleptNanos = gone.sleptMillis() * 1_000_000L;
         Feed feed = turn.feeds.get(key);
         if (feed == null) {
             if (bornNanos <= turn.forgottenNanos) return;
             if (turn.isOwn(source) || !source.guarantee().isReliable()) return;
             // Remembered from now on, or the next announcement would bring the same report again.
-            feed = store.open(source, key, false, bornNanos);
-            feed.sleptNanos = gone.sleptMillis() * 1_000_000L;
+            feed = store.open(source, bornNanos);
+            feed.sleptNanos = sleptNanos;
         }
         if (feed.own || gone.last() <= feed.low) return;
         requested.remove(key); // another peer may be asked at once
@@ -427,7 +388,6 @@ final class Repairs {
         // Expired messages are gone everywhere. If the peer only lacked memory, or its clock was wrong and it did not
         // sleep, several members must agree. If no message proves the number, several answers must, so that one wrong
         // packet does no harm. One member may give them all: perhaps no other one is left from that time.
-        long sleptNanos = gone.sleptMillis() * 1_000_000L;
         boolean expired = turn.nowNanos - bornNanos >= source.windowNanos();
         if (last > feed.highest || !expired) {
             Verdict verdict = verdicts.remove(key);
@@ -435,7 +395,7 @@ final class Repairs {
             if (expired || !verdict.witnesses().contains(from))
                 verdict.witnesses().add(from);
             last = Math.min(last, verdict.last());
-            int needed = expired ? WITNESSES : Math.min(WITNESSES, Math.max(1, turn.view - 1));
+            int needed = expired ? TopicTurn.WITNESSES : turn.witnesses();
             if (verdict.witnesses().size() < needed) {
                 verdicts.put(key, new Verdict(feed.low, last, verdict.witnesses()));
                 if (expired) turn.send(from, new TopicMessage.Want(key, last, last, false)); // for the next answer

@@ -1,14 +1,13 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.core.Address;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,38 +20,19 @@ import org.jspecify.annotations.Nullable;
  * member that joins or leaves changes the links of 2r others.
  */
 public final class RingNeighbors {
-    /** A possible neighbour. */
-    public record Candidate(String name, Address address) {}
+    /** A member at this distance along a ring; unsigned. */
+    private record Neighbor(String name, Address address, long distance) {}
 
+    static final int RINGS = 3;
     private static final int MAX_NAMES = 1 << 24;
 
     private final String self;
-    private final int rings;
-    private final long[] here; // this node's position on each ring
-    private final @Nullable Candidate[] before;
-    private final @Nullable Candidate[] after;
-    private final long[] beforeDistance;
-    private final long[] afterDistance;
+    private final long selfHash;
+    private final @Nullable Neighbor[] nearest = new Neighbor[2 * RINGS]; // before and after this node on each ring
 
-    /**
-     * @param self this node's name
-     * @param rings {@code 1..16}; 3 gives six links
-     */
-    public RingNeighbors(String self, int rings) {
-        if (rings < 1 || rings > 16) throw new IllegalArgumentException("rings " + rings + " is not in 1..16");
+    RingNeighbors(String self) {
         this.self = self;
-        this.rings = rings;
-        here = new long[rings];
-        for (int ring = 0; ring < rings; ring++) here[ring] = position(self, ring);
-        before = new Candidate[rings];
-        after = new Candidate[rings];
-        beforeDistance = new long[rings];
-        afterDistance = new long[rings];
-    }
-
-    /** The position of a name on a ring; unsigned. */
-    public static long position(String name, int ring) {
-        return position(hash(name), ring);
+        selfHash = hash(self);
     }
 
     private static long position(long hash, int ring) {
@@ -66,39 +46,30 @@ public final class RingNeighbors {
     }
 
     /**
-     * A member joined or changed its address. Most members are no neighbours, and for them this takes one hash and no
-     * memory.
+     * A member joined or changed its address. Most members are no neighbours, and for them this takes no memory.
      *
      * @return whether the links may have changed
      */
-    public boolean add(String name, Address address) {
-        long hash = hash(name);
+    boolean add(Member member) {
+        if (member.name().equals(self)) return false;
+        long hash = hash(member.name());
         boolean changed = false;
-        for (int ring = 0; ring < rings; ring++) {
-            long ahead = position(hash, ring) - here[ring];
-            if (isNearer(name, address, -ahead, before[ring], beforeDistance[ring])) {
-                if (name.equals(self)) return false;
-                before[ring] = new Candidate(name, address);
-                beforeDistance[ring] = -ahead;
-                changed = true;
-            }
-            if (isNearer(name, address, ahead, after[ring], afterDistance[ring])) {
-                if (name.equals(self)) return false;
-                after[ring] = new Candidate(name, address);
-                afterDistance[ring] = ahead;
-                changed = true;
-            }
+        for (int ring = 0; ring < RINGS; ring++) {
+            long ahead = position(hash, ring) - position(selfHash, ring);
+            changed |= offer(2 * ring, member, -ahead);
+            changed |= offer(2 * ring + 1, member, ahead);
         }
         return changed;
     }
 
-    /** Whether the member replaces the known neighbour, or is the same one at another address. */
-    private static boolean isNearer(
-            String name, Address address, long distance, @Nullable Candidate known, long knownDistance) {
-        if (known == null) return true;
-        int order = Long.compareUnsigned(distance, knownDistance);
-        if (order != 0) return order < 0;
-        return known.name().equals(name) && !known.address().equals(address);
+    /** The member takes that place if it is nearer than the known neighbour, or is the same one at another address. */
+    private boolean offer(int place, Member member, long distance) {
+        Neighbor known = nearest[place];
+        if (known != null && Long.compareUnsigned(distance, known.distance) >= 0) {
+            if (!known.name.equals(member.name()) || known.address.equals(member.address())) return false;
+        }
+        nearest[place] = new Neighbor(member.name(), member.address(), distance);
+        return true;
     }
 
     /**
@@ -106,43 +77,32 @@ public final class RingNeighbors {
      *
      * @return whether it was a neighbour; the caller must then {@link #add} all remaining members again
      */
-    public boolean remove(String name) {
+    boolean remove(String name) {
         boolean was = false;
-        for (int ring = 0; ring < rings; ring++) {
-            Candidate one = before[ring];
-            Candidate other = after[ring];
-            if (one != null && one.name().equals(name)) {
-                before[ring] = null;
-                was = true;
-            }
-            if (other != null && other.name().equals(name)) {
-                after[ring] = null;
-                was = true;
-            }
+        for (int place = 0; place < nearest.length; place++) {
+            Neighbor known = nearest[place];
+            if (known == null || !known.name.equals(name)) continue;
+            nearest[place] = null;
+            was = true;
         }
         return was;
     }
 
     /** The present links, at most two per ring. */
-    public Set<Address> addresses() {
-        Map<String, Address> named = new LinkedHashMap<>();
-        for (int ring = 0; ring < rings; ring++) {
-            Candidate one = before[ring];
-            Candidate other = after[ring];
-            if (one != null) named.put(one.name(), one.address());
-            if (other != null) named.put(other.name(), other.address());
-        }
-        return new LinkedHashSet<>(named.values());
+    Set<Address> addresses() {
+        Set<Address> addresses = new LinkedHashSet<>();
+        for (Neighbor known : nearest) if (known != null) addresses.add(known.address);
+        return addresses;
     }
 
     /** The links of all names, by index: two on each ring, with repetitions. */
-    public static int[][] all(List<String> names, int rings) {
+    public static int[][] all(List<String> names) {
         int count = names.size();
-        int[][] links = new int[count][2 * rings];
+        int[][] links = new int[count][2 * RINGS];
         long[] hashes = new long[count];
         for (int i = 0; i < count; i++) hashes[i] = hash(names.get(i));
         long[] order = new long[count];
-        for (int ring = 0; ring < rings; ring++) {
+        for (int ring = 0; ring < RINGS; ring++) {
             for (int i = 0; i < count; i++)
                 order[i] = (position(hashes[i], ring) ^ Long.MIN_VALUE) & -MAX_NAMES | i; // sorts as unsigned
             Arrays.sort(order);

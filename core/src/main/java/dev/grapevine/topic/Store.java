@@ -20,22 +20,18 @@ final class Store {
     private final Contents contents;
     private final ArrayDeque<Feed> arrivals = new ArrayDeque<>(); // the source of each stored message, oldest first
     private int dropped; // of these, messages that were dropped before their turn
-    private long keptBytes;
+    long keptBytes;
 
     Store(TopicTurn turn, Contents contents) {
         this.turn = turn;
         this.contents = contents;
     }
 
-    long keptBytes() {
-        return keptBytes;
-    }
-
     /**
      * Starts to store a source whose newest message was published at {@code bornNanos}. If there are too many sources,
      * the longest silent one is forgotten.
      */
-    Feed open(Source source, long key, boolean own, long bornNanos) {
+    Feed open(Source source, long bornNanos) {
         if (turn.feeds.size() >= turn.settings.maxKeptBytes() / FEED_BYTES) {
             for (Feed oldest : turn.feeds.values()) {
                 if (oldest.own && !oldest.kept.isEmpty()) continue;
@@ -47,8 +43,8 @@ final class Store {
                 break;
             }
         }
-        Feed feed = new Feed(source, key, own, turn.nowNanos, bornNanos, turn.forgottenNanos);
-        turn.feeds.put(key, feed);
+        Feed feed = new Feed(source, turn.isOwn(source), turn.nowNanos, bornNanos, turn.forgottenNanos);
+        turn.feeds.put(feed.key, feed);
         turn.setNoLater(Every.SWEEP, turn.nowNanos + TopicTurn.SWEEP_NANOS);
         return feed;
     }
@@ -133,16 +129,13 @@ final class Store {
         byte[] bytes = contents.bytes(feed, sequence, kept);
         if (bytes == null) return false;
         if (!feed.own) turn.delivered++;
-        Address from = feed.own ? turn.moment().self().address() : kept.from;
-        turn.publish(new TopicEvent.Delivered(feed.source, sequence, bytes, from, kept.hops, turn.nowNanos));
+        turn.publish(new TopicEvent.Delivered(feed.source, sequence, bytes, kept.from, kept.hops, turn.nowNanos));
         return true;
     }
 
     // ---- losing
 
-    /**
-     * No member has the missing messages up to {@code last} any more. Reports them as lost and continues after them.
-     */
+    /** No member has the missing messages up to {@code last} any more. Reports them as lost and continues after them. */
     void lose(Feed feed, long last) {
         long first = feed.low + 1;
         for (long seen : List.copyOf(feed.above.headSet(last, true))) {

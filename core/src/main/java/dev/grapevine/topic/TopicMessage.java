@@ -52,17 +52,6 @@ public sealed interface TopicMessage extends Encodable {
             byte[] bytes,
             @Nullable ContentId content)
             implements TopicMessage {
-        Payload(
-                Source source,
-                long sequence,
-                int hops,
-                int ageMillis,
-                boolean asked,
-                byte[] bytes,
-                @Nullable ContentId content) {
-            this(source.key(), source, sequence, hops, ageMillis, asked, bytes, content);
-        }
-
         @Override
         public Payload fields(Fields f) {
             int flags = f.u8((asked ? 1 : 0) | (content == null ? 0 : 2) | (source == null ? 4 : 0), 0, 7);
@@ -245,15 +234,16 @@ public sealed interface TopicMessage extends Encodable {
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
+        private static final Source SOURCE = new Source("-", "-", 0, Guarantee.BEST_EFFORT, 0);
         private static final List<TopicMessage> ALL = List.of(
-                new Payload(new Source("-", "-", 0, Guarantee.BEST_EFFORT, 0), 1, 0, 0, false, new byte[0], null),
+                new Payload(0, SOURCE, 1, 0, 0, false, new byte[0], null),
                 new Announce(Urgency.LAZY, List.of()),
                 new Want(0, 1, 1, false),
                 new Prune(0),
                 new Ack(List.of()),
                 new Compare(0, List.of()),
                 new Tops(List.of()),
-                new Gone(new Source("-", "-", 0, Guarantee.BEST_EFFORT, 0), 1, 0, 0),
+                new Gone(SOURCE, 1, 0, 0),
                 new Inquire(0, 1),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)),
                 new Report(0, 0));

@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import java.util.function.Function;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Timers;
@@ -25,6 +26,7 @@ final class TopicTurn {
     private static final long YEAR_MILLIS = 31_536_000_000L; // a larger jump means a wrong or unknown clock
     private static final long WAKING_NANOS = 1_000_000_000L;
     private static final long MINUTE_NANOS = 60_000_000_000L;
+    static final int WITNESSES = 3;
     static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
     private static final int CATCHES_UP = 2; // each second among the others makes up for so many of absence
     private static final int MOST_PAUSES = 4; // between two packets of a flow
@@ -32,9 +34,10 @@ final class TopicTurn {
 
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}
-
-        record MissingDue(long source, long sequence) implements Timer {}
     }
+
+    /** Names a message. As a timer, it says when to request the message. */
+    record Id(long source, long sequence) implements Timer {}
 
     /** The timers that a node has once. */
     enum Every implements Timer {
@@ -57,6 +60,8 @@ final class TopicTurn {
     int view = 1;
     long forgottenNanos = Long.MIN_VALUE / 2; // sources with no message since then may be forgotten, for lack of memory
     long linkedNanos = Long.MAX_VALUE; // when this node got its first neighbour
+    long outboxNanos = Long.MAX_VALUE; // when the next messages may leave
+    List<Effect<TopicMessage>> effects = List.of();
 
     // Counts since the start.
     long published;
@@ -70,14 +75,12 @@ final class TopicTurn {
     private final Fields measure = Fields.measure();
     private long aheadMillis; // of the wall clock relative to this node's own
     private long jumpedMillis; // how far the wall clock last jumped; 0 if it was set right
-    private long outboxNanos = Long.MAX_VALUE;
     private long wokeNanos = Long.MIN_VALUE / 2;
     private long waitedNanos;
     private long awaySinceNanos; // when its last absence began
     long returnedNanos = Long.MIN_VALUE / 2; // when it ended
     private long missedNanos = Long.MIN_VALUE / 2; // when this node last reported that it was away
     private @Nullable Moment moment;
-    private List<Effect<TopicMessage>> effects = List.of();
 
     TopicTurn(String self, long generation, TopicSettings settings) {
         this.self = self;
@@ -171,6 +174,11 @@ final class TopicTurn {
         return source.origin().equals(self) && source.generation() >= generation;
     }
 
+    /** How many members must lack a message before this node calls it lost. */
+    int witnesses() {
+        return Math.clamp(view - 1, 1, WITNESSES);
+    }
+
     /** Sets a timer, or moves it if it is set for later. */
     void setNoLater(Timer timer, long deadlineNanos) {
         if (deadlineNanos < timers.deadlineNanos(timer)) timers.set(timer, deadlineNanos);
@@ -191,6 +199,12 @@ final class TopicTurn {
         PeerLink link = new PeerLink(address);
         peers.put(address, link);
         return link;
+    }
+
+    /** The newest round trip to a neighbour; {@link Long#MAX_VALUE} if none is known. */
+    long distanceNanos(Address peer) {
+        PeerLink link = peers.get(peer);
+        return link == null ? Long.MAX_VALUE : link.distanceNanos;
     }
 
     // ---- effects
@@ -220,6 +234,12 @@ final class TopicTurn {
         outboxNanos = Math.min(outboxNanos, Math.max(nowNanos, link.nextPacketNanos));
     }
 
+    /** Sends entries in messages of at most {@code most} each. */
+    <T> void send(Address to, List<T> entries, int most, Function<List<T>, TopicMessage> message) {
+        for (int i = 0; i < entries.size(); i += most)
+            send(to, message.apply(entries.subList(i, Math.min(i + most, entries.size()))));
+    }
+
     private void flush(PeerLink link) {
         for (TopicMessage message : link.outbox) effects.add(new Effect.Send<>(link.address, message));
         link.outbox.clear();
@@ -242,25 +262,8 @@ final class TopicTurn {
         }
     }
 
-    void sendToAll(TopicMessage message) {
-        effects.add(new Effect.SendToAll<>(message));
-    }
-
-    /** When the next messages may leave. */
-    long outboxNanos() {
-        return outboxNanos;
-    }
-
     void publish(Event event) {
         effects.add(new Effect.Publish<>(event));
-    }
-
-    void answer(long command, Object result) {
-        effects.add(new Effect.Answer<>(command, result));
-    }
-
-    void refuse(long command, String reason) {
-        effects.add(new Effect.Refuse<>(command, reason));
     }
 
     // ---- delays

@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -46,7 +47,6 @@ import org.jspecify.annotations.Nullable;
  * until it has caught up, so that it delays nobody.
  */
 public final class Topics implements Protocol<TopicMessage, TopicCommand> {
-    static final int RINGS = 3;
     private static final long PARTITION_NANOS = 60_000_000_000L; // within this time the members of a healed side return
 
     /**
@@ -55,10 +55,10 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
     public record Counters(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
-    private final TopicTurn turn;
+    final TopicTurn turn;
     private final Redundancy redundancy;
     private final Contents contents;
-    private final Store store;
+    final Store store;
     private final Repairs repairs;
     private final Pushes pushes;
     private final Tree tree;
@@ -67,9 +67,6 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
     private final Map<String, Long> failedNanos = new HashMap<>(); // when each failed member failed; only looked up
     private String returned = ""; // the member that last returned after a long time
     private long returnedNanos = Long.MIN_VALUE / 2;
-    private int digest;
-    private long digestNanos = Long.MIN_VALUE / 2;
-    private boolean isDigestOld;
 
     /**
      * @param self this node's name
@@ -83,8 +80,8 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
         repairs = new Repairs(turn, store);
         pushes = new Pushes(turn, repairs);
         tree = new Tree(turn, redundancy, contents, store, repairs, pushes);
-        publishing = new Publishing(turn, redundancy, contents, store);
-        rings = new RingNeighbors(self, RINGS);
+        publishing = new Publishing(turn, redundancy, contents, store, tree);
+        rings = new RingNeighbors(self);
     }
 
     @Override
@@ -95,36 +92,26 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             return;
         }
         switch (input) {
-            case Input.Received<TopicMessage, TopicCommand>(Address from, TopicMessage message) ->
-                received(from, message);
-            case Input.Commanded<TopicMessage, TopicCommand>(long id, TopicCommand command) -> {
-                switch (command) {
-                    case TopicCommand.Publish publish -> publishing.publish(id, publish);
-                    case TopicCommand.Ask ask -> publishing.ask(id, ask);
-                }
+            case Input.Received(Address from, TopicMessage message) -> received(from, message);
+            case Input.Commanded(long id, TopicCommand.Publish publish) -> publishing.publish(id, publish);
+            case Input.Commanded(long id, TopicCommand.Ask ask) -> publishing.ask(id, ask);
+            case Input.Changed(MemberChanged change) -> changed(change);
+            case Input.Changed(SelfChanged(Member self, Member before)) -> {
+                if (self.generation() != before.generation()) publishing.live(self.generation());
             }
-            case Input.Changed<TopicMessage, TopicCommand>(var event) -> {
-                switch (event) {
-                    case MemberChanged change -> changed(change);
-                    case SelfChanged(Member self, Member before) -> {
-                        if (self.generation() != before.generation()) publishing.live(self.generation());
-                    }
-                    case MembershipEvent.Rejoined(Address from, long silentNanos) -> turn.away(silentNanos);
-                    case MembershipEvent.Paused(long lostNanos, int health) -> turn.woke(lostNanos);
-                    default -> {}
-                }
-            }
-            case Input.Differs<TopicMessage, TopicCommand>(Address peer) -> repairs.compare(peer);
-            case Input.Broken<TopicMessage, TopicCommand>(Address peer) -> pushes.doubt(peer);
-            case Input.Measured<TopicMessage, TopicCommand>(Member member, long nanos) -> {
+            case Input.Changed(MembershipEvent.Rejoined rejoined) -> turn.away(rejoined.silentNanos());
+            case Input.Changed(MembershipEvent.Paused paused) -> turn.woke(paused.lostNanos());
+            case Input.Differs(Address peer) -> repairs.compare(peer);
+            case Input.Broken(Address peer) -> pushes.doubt(peer);
+            case Input.Measured(Member member, long nanos) -> {
                 if (turn.neighbors.contains(member.address())) turn.peer(member.address()).distanceNanos = nanos;
-                refreshDigest();
+                repairs.refreshDigest();
                 return; // this happens every second and causes nothing else
             }
             default -> {}
         }
         tick();
-        publish();
+        publishing.pump();
         for (List<Contents.Ended> ended; !(ended = contents.ended()).isEmpty(); ) {
             for (Contents.Ended one : ended) {
                 if (one.here()) store.deliver(one.feed(), one.sequence());
@@ -133,17 +120,8 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             }
         }
         if (input instanceof Input.Tick) turn.flush();
-        isDigestOld = true;
-        refreshDigest();
-    }
-
-    /** Computing the digest takes a walk over all sources. So it is left out if nothing has changed. */
-    private void refreshDigest() {
-        if (!isDigestOld && turn.nowNanos < repairs.digestUntilNanos()
-                || turn.nowNanos - digestNanos < turn.settings.settleNanos() / 8) return;
-        digestNanos = turn.nowNanos;
-        digest = repairs.digest();
-        isDigestOld = false;
+        repairs.digestUntilNanos = Long.MIN_VALUE;
+        repairs.refreshDigest();
     }
 
     @Override
@@ -162,21 +140,20 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(turn.outboxNanos(), nextTimerNanos());
+        return Math.min(turn.outboxNanos, nextTimerNanos());
     }
 
     private long nextTimerNanos() {
-        return Math.min(turn.timers.nextDeadlineNanos(), contents.nextDeadlineNanos());
+        return Math.min(turn.timers.nextDeadlineNanos(), contents.transfers.nextDeadlineNanos());
     }
 
     @Override
     public int digest(long nowNanos) {
-        return digest;
+        return repairs.digest;
     }
 
     // ---- members
 
-    @SuppressWarnings("ReferenceEquality") // the same set, and not a copy
     private void changed(MemberChanged change) {
         Member member = change.member();
         Address address = member.address();
@@ -188,15 +165,13 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             tree.neighborDown(address);
             turn.neighbors.add(address);
         }
-        Set<Address> links = turn.settings.partial() ? everybody(member) : chosen(member);
-        if (links != turn.neighbors) {
-            for (Address gone : List.copyOf(turn.neighbors)) if (!links.contains(gone)) tree.neighborDown(gone);
-            turn.neighbors.addAll(links);
-        }
-        if (turn.linkedNanos == Long.MAX_VALUE && !links.isEmpty()) turn.linkedNanos = turn.nowNanos;
+        if (!turn.settings.partial()) followRings(member);
+        else if (member.isLive() && !member.name().equals(turn.self)) turn.neighbors.add(address);
+        else if (turn.neighbors.contains(address)) tree.neighborDown(address);
+        if (turn.linkedNanos == Long.MAX_VALUE && !turn.neighbors.isEmpty()) turn.linkedNanos = turn.nowNanos;
         if (!member.isLive() || anotherLife) {
             publishing.onLeft(address);
-            contents.gone(address);
+            contents.transfers.gone(address, turn.nowNanos);
         }
         turn.view = Math.max(1, turn.moment().liveMembers());
     }
@@ -222,33 +197,27 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
         returnedNanos = turn.nowNanos;
     }
 
-    private Set<Address> everybody(Member changed) {
-        Set<Address> links = new LinkedHashSet<>(turn.neighbors);
-        if (changed.isLive() && !changed.name().equals(turn.self)) links.add(changed.address());
-        else links.remove(changed.address());
-        return links;
-    }
-
-    private Set<Address> chosen(Member changed) {
+    private void followRings(Member changed) {
         if (changed.isLive()) {
-            if (!rings.add(changed.name(), changed.address())) return turn.neighbors;
+            if (!rings.add(changed)) return;
         } else {
-            if (!rings.remove(changed.name())) return turn.neighbors;
-            for (Member other : turn.moment().rosterNow().members())
-                if (other.isLive()) rings.add(other.name(), other.address());
+            if (!rings.remove(changed.name())) return;
+            for (Member other : turn.moment().rosterNow().members()) if (other.isLive()) rings.add(other);
         }
-        return rings.addresses();
+        Set<Address> links = rings.addresses();
+        for (Address gone : List.copyOf(turn.neighbors)) if (!links.contains(gone)) tree.neighborDown(gone);
+        turn.neighbors.addAll(links);
     }
 
     // ---- time
 
     private void tick() {
-        for (Timer due; ; ) {
+        while (true) {
             long deadline = turn.timers.nextDeadlineNanos();
-            due = turn.timers.pollDue(turn.nowNanos);
+            Timer due = turn.timers.pollDue(turn.nowNanos);
             if (due == null) return;
             // A node that is late itself must not conclude that others are.
-            boolean waits = due instanceof Timer.Retry || due instanceof Timer.MissingDue;
+            boolean waits = due instanceof Timer.Retry || due instanceof Id;
             if (waits && turn.nowNanos - deadline > turn.settings.ackNanos()) {
                 turn.measured(turn.nowNanos - deadline);
                 turn.timers.set(due, turn.nowNanos + turn.settings.ackNanos());
@@ -258,7 +227,7 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
                 case Every.FLUSH_ACKS -> pushes.flushAcks();
                 case Every.FLUSH_LAZY -> pushes.flushLazy();
                 case Timer.Retry(Address peer) -> pushes.retry(peer);
-                case Timer.MissingDue(long source, long sequence) -> repairs.missingDue(source, sequence);
+                case Id missing -> repairs.missingDue(missing);
                 case Every.SWEEP -> {
                     store.sweep();
                     publishing.sweep();
@@ -271,30 +240,6 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
                     turn.timers.set(Every.COMPARE, turn.nowNanos + turn.settings.settleNanos());
                 }
             }
-        }
-    }
-
-    private void publish() {
-        for (Publishing.Waiting next; (next = publishing.next()) != null; ) {
-            Feed feed = next.feed();
-            long sequence = feed.highest + 1;
-            feed.see(sequence);
-            Content large = next.what().large();
-            if (large != null) contents.keep(large, turn.nowNanos + feed.source.windowNanos());
-            Feed.Kept kept = new Feed.Kept(
-                    large == null ? next.what().bytes() : new byte[0],
-                    large == null ? null : large.id(),
-                    0,
-                    turn.moment().self().address(),
-                    true,
-                    turn.nowNanos,
-                    turn.nowNanos);
-            store.keep(feed, sequence, kept);
-            turn.published++;
-            turn.answer(next.command(), new Published(feed.source, sequence));
-            store.deliver(feed, sequence);
-            tree.plan(feed);
-            tree.spread(feed, sequence, null);
         }
     }
 
@@ -322,15 +267,14 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             case TopicMessage.Ack(List<Acked> acked) -> {
                 for (Acked one : acked) pushes.onAck(from, one);
             }
-            case TopicMessage.Compare(int ageMillis, List<Integer> hashes) ->
-                repairs.onCompare(from, ageMillis, hashes);
+            case TopicMessage.Compare compare -> repairs.onCompare(from, compare.ageMillis(), compare.hashes());
             case TopicMessage.Tops(List<Top> tops) -> {
                 for (Top top : tops) repairs.onTop(from, top);
             }
             case TopicMessage.Gone gone -> repairs.onGone(from, gone);
             case TopicMessage.Inquire inquiry -> publishing.onInquiry(inquiry);
             case TopicMessage.Report report -> publishing.onReport(from, report);
-            case TopicMessage.Transfer(TransferMessage about) -> contents.received(from, about);
+            case TopicMessage.Transfer(TransferMessage about) -> contents.transfers.received(from, about, turn.nowNanos);
         }
     }
 
@@ -342,35 +286,11 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
                 turn.published, turn.delivered, turn.payloadsSent, turn.payloadsReceived, turn.controlSent, turn.lost);
     }
 
-    /** The peer that pushes that source's messages to this node; null if there is none. */
-    public @Nullable Address parent(Source source) {
-        Feed feed = turn.feeds.get(source.key());
-        return feed == null ? null : feed.parent;
-    }
-
-    /** The neighbours to which this node pushes that source's messages. */
-    public List<Address> children(Source source) {
-        Feed feed = turn.feeds.get(source.key());
-        List<Address> children = new ArrayList<>();
-        if (feed != null) for (Address peer : turn.neighbors) if (feed.pushesTo(peer)) children.add(peer);
-        return children;
-    }
-
     /**
      * Average number of neighbours outside the tree that receive an announcement of a best-effort message; only
      * meaningful with a {@link TopicAim}.
      */
     public double fanout() {
-        return redundancy.fanout();
-    }
-
-    /** Bytes of stored messages. */
-    public long keptBytes() {
-        return store.keptBytes();
-    }
-
-    /** Number of remembered sources. */
-    public int sources() {
-        return turn.feeds.size();
+        return redundancy.fanout;
     }
 }

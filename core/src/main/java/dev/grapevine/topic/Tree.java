@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Roster;
@@ -28,7 +29,8 @@ final class Tree {
     private final Pushes pushes;
     private Roster roster = Roster.EMPTY;
     private List<Member> live = List.of(); // in that roster
-    private int[][] links = {}; // of these
+    private List<String> names = List.of(); // of these
+    private int[][] links = {}; // between these
 
     Tree(TopicTurn turn, Redundancy redundancy, Contents contents, Store store, Repairs repairs, Pushes pushes) {
         this.turn = turn;
@@ -63,14 +65,7 @@ final class Tree {
         if (feed == null) {
             if (expired || turn.isOwn(source)) return null; // forged
             if (payload.asked() && bornNanos <= turn.forgottenNanos) return null; // perhaps delivered before
-            feed = store.open(source, key, false, bornNanos);
-            // The first best-effort message to arrive need not be the oldest. Slightly older ones may still come.
-            if (!feed.isReliable()) {
-                store.skip(feed, Math.max(0, sequence - Feed.APART));
-                // A member has missed the messages before, unless they are older than itself. The last of them shows.
-                boolean isNew = turn.nowNanos < turn.linkedNanos + turn.settings.settleNanos();
-                feed.pushedTo = isNew ? sequence : sequence - 2;
-            } else if (sequence > 1) repairs.requestBefore(feed, sequence, from);
+            feed = open(source, sequence, bornNanos, from);
         }
         boolean requested = payload.asked();
         if (!requested) {
@@ -89,16 +84,16 @@ final class Tree {
             return null;
         }
         if (!feed.isReliable()) redundancy.arrived(!requested || from.equals(feed.parent));
-        Repairs.Found found = repairs.found(key, sequence);
+        Repairs.Missing found = repairs.found(key, sequence);
         int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
         if (!requested) {
             feed.pushedNanos = turn.nowNanos;
             // Small messages are late because of queues, and a longer wait for them would only cost time.
             boolean byStream = payload.bytes().length > turn.moment().datagramBytes();
-            long waited = byStream ? Math.min(MAX_LAG_NANOS, found.waitedNanos()) : 0;
+            long waited = byStream && found != null ? Math.min(MAX_LAG_NANOS, turn.nowNanos - found.sinceNanos) : 0;
             feed.lagNanos = Math.max(waited, feed.lagNanos * 7 / 8);
         }
-        if (!requested && !isStraggler(feed, from) || found.grafted()) {
+        if (!requested && !isStraggler(feed, from) || found != null && found.graft) {
             adopt(feed, from);
             feed.hops = hops;
             feed.misses = 0;
@@ -112,7 +107,7 @@ final class Tree {
         }
         Feed.Kept kept =
                 new Feed.Kept(payload.bytes(), payload.content(), hops, from, !requested, bornNanos, turn.nowNanos);
-        for (Address announcer : found.announcers()) kept.knownBy(announcer);
+        if (found != null) for (Address announcer : found.announcers) kept.knownBy(announcer);
         store.keep(feed, sequence, kept);
         store.deliver(feed, sequence);
         spread(feed, sequence, from);
@@ -131,6 +126,19 @@ final class Tree {
         return feed;
     }
 
+    /** The first message of a source has arrived. */
+    private Feed open(Source source, long sequence, long bornNanos, Address from) {
+        Feed feed = store.open(source, bornNanos);
+        // The first best-effort message to arrive need not be the oldest. Slightly older ones may still come.
+        if (!feed.isReliable()) {
+            store.skip(feed, Math.max(0, sequence - Feed.APART));
+            // A member has missed the messages before, unless they are older than itself. The last of them shows.
+            boolean isNew = turn.nowNanos < turn.linkedNanos + turn.settings.settleNanos();
+            feed.pushedTo = isNew ? sequence : sequence - 2;
+        } else if (sequence > 1) repairs.requestBefore(feed, sequence, from);
+        return feed;
+    }
+
     /**
      * Gives links a place before a source's first message. All members with the same view plan the same tree. Where
      * views differ, announcements and requests correct it.
@@ -140,17 +148,12 @@ final class Tree {
         Roster now = turn.moment().rosterNow();
         if (now != roster) {
             roster = now;
-            live = new ArrayList<>();
-            List<String> names = new ArrayList<>();
-            for (Member member : now.members()) {
-                if (!member.isLive()) continue;
-                live.add(member);
-                names.add(member.name());
-            }
-            links = RingNeighbors.all(names, Topics.RINGS);
+            live = now.members().stream().filter(Member::isLive).toList();
+            names = live.stream().map(Member::name).toList();
+            links = RingNeighbors.all(names);
         }
-        int origin = index(feed.source.origin());
-        int self = index(turn.self);
+        int origin = names.indexOf(feed.source.origin());
+        int self = names.indexOf(turn.self);
         if (origin < 0 || self < 0) return;
         for (Address peer : turn.neighbors) feed.link(peer).fresh = false;
         for (int child : RingNeighbors.children(links, origin, self)) {
@@ -161,11 +164,6 @@ final class Tree {
 
     private boolean isPlanned() {
         return !turn.settings.partial() && turn.view <= MAX_PLANNED;
-    }
-
-    private int index(String name) {
-        for (int i = 0; i < live.size(); i++) if (live.get(i).name().equals(name)) return i;
-        return -1;
     }
 
     void spread(Feed feed, long sequence, @Nullable Address except) {
@@ -230,7 +228,7 @@ final class Tree {
     void leave(Feed feed, Address peer) {
         if (turn.neighbors.contains(peer)) feed.link(peer).child = false;
         PeerLink link = turn.peers.get(peer);
-        if (link != null) link.settled(feed.key);
+        if (link != null) link.settled(feed.key, 0, Long.MAX_VALUE);
     }
 
     /** Sends payloads to that peer from now on. */
@@ -287,7 +285,7 @@ final class Tree {
         }
         for (long sequence = first; sequence <= held.sequence(); sequence++)
             if (feed == null || !feed.hasSeen(sequence))
-                onMissing(feed, from, urgency, new Held(held.source(), sequence, held.hops()));
+                onMissing(feed, from, urgency, new Id(held.source(), sequence), held.hops());
         if (feed != null && feed.isReliable() && held.sequence() - feed.highest >= BROKEN_OFF)
             repairs.brokenOff(feed, first, held.sequence());
     }
@@ -302,23 +300,23 @@ final class Tree {
         else if (kept != null && !feed.own && turn.neighbors.contains(from)) optimize(feed, from, held, kept);
     }
 
-    private void onMissing(@Nullable Feed feed, Address from, Urgency urgency, Held held) {
+    private void onMissing(@Nullable Feed feed, Address from, Urgency urgency, Id id, int hops) {
         // The parent announces what it does not push, because too much is on its way or it does not know this child.
         if (urgency == Urgency.CONFIRM || feed != null && from.equals(feed.parent)) {
-            repairs.requestAgain(held, from, urgency == Urgency.LAZY);
+            repairs.requestAgain(id, from, urgency == Urgency.LAZY);
             return;
         }
         boolean rooted = feed != null && feed.parent != null && turn.neighbors.contains(feed.parent);
         if (!rooted && isPlanned()) { // the planned parent probably brings it
-            repairs.missing(held, from, turn.settings.retryNanos());
+            repairs.missing(id, from, turn.settings.retryNanos());
             return;
         }
-        if (!rooted && turn.neighbors.contains(from) && repairs.requestAtOnce(held, from)) return;
+        if (!rooted && turn.neighbors.contains(from) && repairs.requestAtOnce(id, from)) return;
         // A whole branch misses a message that was lost above it. The node nearest to the publisher should request it
         // first.
-        long delay = turn.settings.graftNanos() + Math.min(held.hops(), 32) * turn.settings.ackNanos();
+        long delay = turn.settings.graftNanos() + Math.min(hops, 32) * turn.settings.ackNanos();
         if (feed != null) delay += 2 * feed.lagNanos; // large messages arrive long after their announcements
-        repairs.missing(held, from, delay);
+        repairs.missing(id, from, delay);
     }
 
     /** The announcement took a shorter path than the payload: that link replaces the parent's. */

@@ -105,7 +105,7 @@ class RumorMessageTest {
                 assertThat(missing[number]).isEqualTo(number >= from && !set[number]);
                 if (set[number] && !set[number - 1]) count++;
             }
-            assertThat(ranges.size()).isEqualTo(count);
+            assertThat(ranges.from(0)).hasSize(count);
         }
     }
 

@@ -27,10 +27,10 @@ class TopicMessageTest {
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 
     private static final List<TopicMessage> SAMPLES = List.of(
-            new TopicMessage.Payload(SOURCE, 1, 0, 0, false, new byte[0], null),
+            new TopicMessage.Payload(SOURCE.key(), SOURCE, 1, 0, 0, false, new byte[0], null),
             new TopicMessage.Payload(
-                    SOURCE, TopicMessage.MAX_SEQUENCE, 255, Integer.MAX_VALUE, true, new byte[] {1, 2, 3}, null),
-            new TopicMessage.Payload(SOURCE, 3, 1, 7, false, new byte[0], CONTENT),
+                    SOURCE.key(), SOURCE, TopicMessage.MAX_SEQUENCE, 255, Integer.MAX_VALUE, true, new byte[] {1, 2, 3}, null),
+            new TopicMessage.Payload(SOURCE.key(), SOURCE, 3, 1, 7, false, new byte[0], CONTENT),
             new TopicMessage.Announce(Urgency.CONFIRM, List.of()),
             new TopicMessage.Announce(Urgency.CONFIRM, List.of(new Held(-1, 7, 3), new Held(5, 1L << 40, 0, 4000))),
             new TopicMessage.Want(Long.MIN_VALUE, 5, 5, true),

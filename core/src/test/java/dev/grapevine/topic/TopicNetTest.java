@@ -276,7 +276,7 @@ class TopicNetTest {
     void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
         start(3);
         Source source = new Source("t", "gone", 1, Guarantee.ORDERED, MINUTE_MILLIS);
-        var second = new TopicMessage.Payload(source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+        var second = new TopicMessage.Payload(source.key(), source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
         net.give(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
         assertThat(delivered(2)).hasSize(1);
@@ -356,7 +356,7 @@ class TopicNetTest {
         start(3);
         net.run(3 * HOUR);
         Source source = new Source("t", "n0", 1, Guarantee.ORDERED, MINUTE_MILLIS);
-        var answer = new TopicMessage.Payload(source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
+        var answer = new TopicMessage.Payload(source.key(), source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
             net.give(2, new Input.Received<>(net.address(0), answer));
@@ -370,7 +370,7 @@ class TopicNetTest {
     void aMessageThatWaitedWhileTheProcessStoodStillIsAsOldAsThePause() {
         start(3);
         Source source = new Source("t", "n0", 1, Guarantee.REPAIRED, MINUTE_MILLIS);
-        var message = new TopicMessage.Payload(source, 1, 0, 0, false, new byte[3], null);
+        var message = new TopicMessage.Payload(source.key(), source, 1, 0, 0, false, new byte[3], null);
         net.give(2, new Input.Changed<>(new MembershipEvent.Paused(60 * HOUR, 1)));
         net.give(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).isEmpty();
@@ -425,7 +425,7 @@ class TopicNetTest {
         net.run(HOUR);
         assertThat(net.bytes() - before).isZero();
         for (int node = 0; node < 6; node++) {
-            assertThat(net.node(node).sources()).isPositive();
+            assertThat(net.node(node).turn.feeds.size()).isPositive();
             assertThat(net.node(node).nextDeadlineNanos())
                     .as("remembered sources need no timer")
                     .isGreaterThan(net.nowNanos() + HOUR);
@@ -471,7 +471,7 @@ class TopicNetTest {
             small.run(MS);
         }
         small.run(120 * SECOND);
-        assertThat(small.node(3).sources()).isLessThan(topics / 2);
+        assertThat(small.node(3).turn.feeds.size()).isLessThan(topics / 2);
         assertThat(small.events())
                 .hasSize(4 * topics)
                 .allSatisfy(one -> assertThat(one.event()).isInstanceOf(Delivered.class));
@@ -488,7 +488,7 @@ class TopicNetTest {
         long before = net.messages();
         publish(0, "t", Guarantee.REPAIRED, new byte[3]);
         net.run(SECOND / 2);
-        int links = 20 * Topics.RINGS;
+        int links = 20 * RingNeighbors.RINGS;
         assertThat(net.messages() - before)
                 .as("payloads, confirmations and announcements")
                 .isBetween(2 * 19L, 2 * 19L + links - 19);

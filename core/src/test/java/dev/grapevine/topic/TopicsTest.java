@@ -114,6 +114,10 @@ class TopicsTest {
         return effects;
     }
 
+    private @Nullable Address parent() {
+        return node.turn.feeds.get(KEY).parent;
+    }
+
     private List<Effect<TopicMessage>> tick(long nowNanos) {
         return handle(new Input.Tick<>(), nowNanos);
     }
@@ -149,15 +153,15 @@ class TopicsTest {
     }
 
     private static Payload pushed(Source source, long sequence) {
-        return new Payload(source, sequence, 0, 0, false, TEXT, null);
+        return new Payload(source.key(), source, sequence, 0, 0, false, TEXT, null);
     }
 
     private static Payload given(Source source, long sequence, int hops, int ageMillis) {
-        return new Payload(source, sequence, hops, ageMillis, true, TEXT, null);
+        return new Payload(source.key(), source, sequence, hops, ageMillis, true, TEXT, null);
     }
 
     private static TopicMessage payload(long sequence, int hops) {
-        return new Payload(OTHER, sequence, hops, 0, false, TEXT, null);
+        return new Payload(OTHER.key(), OTHER, sequence, hops, 0, false, TEXT, null);
     }
 
     private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
@@ -183,7 +187,7 @@ class TopicsTest {
                         send(C, offer),
                         send(D, offer));
         assertThat(receive(B, new Want(OWN.key(), 1, 1, true), 6)).containsExactly(send(B, given(OWN, 1, 0, 0)));
-        assertThat(node.children(OWN)).containsExactly(B);
+        assertThat(node.turn.neighbors).filteredOn(node.turn.feeds.get(OWN.key())::pushesTo).containsExactly(B);
     }
 
     @Test
@@ -192,7 +196,7 @@ class TopicsTest {
         assertThat(receive(C, announce(Urgency.LAZY, 1, 0), 2)).isEmpty();
         assertThat(receive(B, given(OTHER, 1, 0, 0), 3))
                 .containsExactly(delivered(OTHER, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // C has it
-        assertThat(node.parent(OTHER)).isEqualTo(B);
+        assertThat(parent()).isEqualTo(B);
         assertThat(receive(D, announce(Urgency.LAZY, 1, 3), 4)).isEmpty();
     }
 
@@ -404,12 +408,12 @@ class TopicsTest {
         int delivered = 0;
         for (int i = 0; i < 12_000; i++) {
             Source many = new Source("t" + i, "o", 1, Guarantee.REPAIRED, 60_000);
-            Payload payload = new Payload(many, 1, 0, 0, false, new byte[1000], null);
+            Payload payload = new Payload(many.key(), many, 1, 0, 0, false, new byte[1000], null);
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
         assertThat(delivered).isEqualTo(12_000);
-        assertThat(node.sources()).isLessThanOrEqualTo((2 << 20) / 1_024);
-        assertThat(node.keptBytes()).isLessThanOrEqualTo(2 << 20);
+        assertThat(node.turn.feeds.size()).isLessThanOrEqualTo((2 << 20) / 1_024);
+        assertThat(node.store.keptBytes).isLessThanOrEqualTo(2 << 20);
     }
 
     @Test
@@ -434,7 +438,7 @@ class TopicsTest {
     void theFirstPushOfANewParentPrunesTheFormerOne() {
         receive(B, payload(1, 0), 0);
         assertThat(receive(C, payload(2, 0), 1)).contains(send(B, new Prune(KEY)));
-        assertThat(node.parent(OTHER)).isEqualTo(C);
+        assertThat(parent()).isEqualTo(C);
     }
 
     @Test
@@ -491,7 +495,7 @@ class TopicsTest {
     @Test
     void aLargeMessageIsSentOnceForManyRequestsUnlessItsStreamBreaks() {
         byte[] large = new byte[100_000];
-        receive(B, new Payload(OTHER, 1, 0, 0, false, large, null), 0);
+        receive(B, new Payload(OTHER.key(), OTHER, 1, 0, 0, false, large, null), 0);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
@@ -504,7 +508,7 @@ class TopicsTest {
     void aNodeWaitsLongerIfPayloadsUsuallyFollowTheirAnnouncementsLate() {
         receive(B, payload(1, 0), 0);
         receive(C, announce(Urgency.LAZY, 2, 0), 0);
-        receive(B, new Payload(OTHER, 2, 0, 0, false, new byte[2_000], null), 300 * MS); // this long by stream
+        receive(B, new Payload(OTHER.key(), OTHER, 2, 0, 0, false, new byte[2_000], null), 300 * MS); // this long by stream
         receive(C, announce(Urgency.LAZY, 3, 0), 301 * MS);
         assertThat(tick(900 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
         assertThat(tick(1_302 * MS)).contains(send(C, new Want(KEY, 3, 3, false)));
@@ -527,9 +531,9 @@ class TopicsTest {
         assertThat(receive(C, payload(1, 0), 1)).contains(send(C, new Prune(KEY)));
         assertThat(receive(C, payload(2, 0), 2))
                 .noneMatch(effect -> effect.toString().contains("Prune"));
-        assertThat(node.parent(OTHER)).isEqualTo(B); // or no peer would push any more
+        assertThat(parent()).isEqualTo(B); // or no peer would push any more
         receive(C, payload(3, 0), 100 * MS); // the prune was lost, so C continues to push
-        assertThat(node.parent(OTHER)).isEqualTo(C);
+        assertThat(parent()).isEqualTo(C);
     }
 
     @Test

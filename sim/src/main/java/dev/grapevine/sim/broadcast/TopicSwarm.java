@@ -51,7 +51,6 @@ public final class TopicSwarm {
     private static final long DAY_NANOS = 86_400_000_000_000L;
     private static final int DATAGRAM_BYTES = 1_300;
     private static final int FIRST_ADDRESS = 0x0A00_0000;
-    private static final int RINGS = 3;
 
     /** The measurements between two calls of {@link #reset}. */
     public static final class Measures {
@@ -240,7 +239,7 @@ public final class TopicSwarm {
         known = new ArrayList<>();
         for (Node node : nodes) if (!node.down || node.undetected) known.add(node);
         int[][] all =
-                RingNeighbors.all(known.stream().map(node -> node.self.name()).toList(), RINGS);
+                RingNeighbors.all(known.stream().map(node -> node.self.name()).toList());
         for (int i = 0; i < known.size(); i++) {
             Node node = known.get(i);
             if (node.down) continue;
