@@ -40,8 +40,6 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     /** Largest payload. */
     public static final int MAX_BYTES = 1 << 20;
 
-    private static final long YEAR_MILLIS = 31_536_000_000L;
-    private static final long JUMP_MILLIS = 1_000;
     private static final long MAX_HELD_BYTES = 64 << 20;
     private static final int OVERHEAD_BYTES = 250; // estimated cost of a rumor besides its payload
     private static final int MAX_SOURCES = 100_000;
@@ -97,11 +95,9 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     private long comparedNanos = Long.MIN_VALUE / 2;
     private long deliveriesWhenCompared = -1;
     private int fruitless;
-    private long nowMillis; // the clock by which copies age
-    private long aheadMillis; // of the wall clock relative to this node's own
     private long sleptMillis;
-    private long waitedMillis; // how long messages may have waited that are handled before wakingMillis
-    private long wakingMillis;
+    private long waitedMillis; // how long messages may have waited that are handled before wakingNanos
+    private long wakingNanos;
     private long payloads;
     private long deliveries;
 
@@ -159,6 +155,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
 
     @Override
     public void handle(Input<RumorMessage, Gossip> input, Moment moment, List<Effect<RumorMessage>> effects) {
+        if (input instanceof Input.Slept(long nanos) && nanos > 0) sleptMillis += nanos / 1_000_000;
         begin(moment, effects);
         switch (input) {
             case Input.Commanded(long id, Gossip(byte[] payload)) -> write(id, payload, moment.self());
@@ -179,8 +176,8 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
                 self = Hash.join(random.nextLong(), moment.self().generation());
                 written = 0;
             }
-            case Input.Changed(MembershipEvent.Paused(long lostNanos, int health)) ->
-                woke(lostNanos / 1_000_000, nowNanos / 1_000_000);
+            case Input.Changed(MembershipEvent.Paused paused) -> woke(paused.lostNanos());
+            case Input.Slept(long nanos) when nanos > 0 -> woke(nanos);
             case Input.Tick() when nowNanos >= nextPeriodNanos -> {
                 nextPeriodNanos = neverSleeps() || isSpreading() ? nextPeriod() : Long.MAX_VALUE;
                 // Twice as long as others offer a rumor: nodes stop at different times, and an unnamed rumor would be
@@ -200,33 +197,25 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         long period = nowNanos / settings.periodNanos();
         if (period != budgetPeriod) budgetBytes = MAX_PERIOD_BYTES;
         budgetPeriod = period;
-        age(moment);
+        while (!oldestFirst.isEmpty() && nowMillis() - oldestFirst.first().bornMillis() >= lifeMillis)
+            drop(oldestFirst.first());
     }
 
     // ---- time
 
-    // Copies age by the faster of two clocks. The node's own clock stops while its machine is suspended, and a wall
-    // clock may be set back. So a copy may expire early on one node, but never late. The node then gets it back from
-    // others, with its true age, or the digests would differ until it has expired everywhere.
-    private void age(Moment moment) {
-        long own = nowNanos / 1_000_000;
-        long jumped = moment.epochMillis() - own - aheadMillis;
-        if (jumped < 0 || jumped > JUMP_MILLIS) {
-            aheadMillis += jumped;
-            if (jumped > 0 && jumped < YEAR_MILLIS) { // a larger jump means a wrong or unknown clock
-                sleptMillis += jumped;
-                woke(jumped, own);
-            }
-        }
-        nowMillis = own + sleptMillis;
-        while (!oldestFirst.isEmpty() && nowMillis - oldestFirst.first().bornMillis() >= lifeMillis)
-            drop(oldestFirst.first());
+    /**
+     * The clock by which copies age. It counts every jump of the wall clock that may have been a sleep. So a copy may
+     * expire early on one node, but never late. The node then gets it back from others, with its true age, or the
+     * digests would differ until it has expired everywhere.
+     */
+    private long nowMillis() {
+        return nowNanos / 1_000_000 + sleptMillis;
     }
 
     /** What is handled in the next second may have waited for as long as this node did nothing. */
-    private void woke(long waitedMillis, long ownMillis) {
-        this.waitedMillis = waitedMillis;
-        wakingMillis = ownMillis + 1_000;
+    private void woke(long nanos) {
+        waitedMillis = nanos / 1_000_000;
+        wakingNanos = nowNanos + 1_000_000_000L;
     }
 
     private boolean neverSleeps() {
@@ -276,7 +265,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         boolean stored = source != null && source.stored.contains(received.sequence());
         if (known ? stored || !isRequested(received) : received.source() == self) return;
         int hops = Math.min(received.hops() + 1, RumorMessage.MAX_HOPS);
-        long waited = nowNanos / 1_000_000 < wakingMillis ? waitedMillis : 0;
+        long waited = nowNanos < wakingNanos ? waitedMillis : 0;
         Copy copy = received.after(received.ageMillis() + waited, hops);
         if (copy.ageMillis() >= lifeMillis || !hold(copy) || known) return;
         deliveries++;
@@ -308,7 +297,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
 
     /** Stores a copy and drops the oldest ones to make room. Returns false if these are still spreading. */
     private boolean hold(Copy copy) {
-        Held held = new Held(copy, nowMillis - copy.ageMillis(), nowNanos);
+        Held held = new Held(copy, nowMillis() - copy.ageMillis(), nowNanos);
         while (heldBytes + held.cost() > MAX_HELD_BYTES) {
             if (nowNanos - oldestFirst.first().learnedNanos() < 2 * hotNanos()) return false;
             drop(oldestFirst.first());
@@ -453,7 +442,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
             for (Range range : line.ranges())
                 for (Held held : source.held.subMap(range.first(), range.last() + 1).values()) {
                     if (bytes >= budgetBytes + datagramBytes) return copies;
-                    copies.add(held.copy.after(Math.max(0, nowMillis - held.bornMillis), held.copy.hops()));
+                    copies.add(held.copy.after(Math.max(0, nowMillis() - held.bornMillis), held.copy.hops()));
                     bytes += copies.getLast().sizeBytes();
                 }
         }

@@ -37,7 +37,6 @@ final class Contacts {
     private static final long COOKIE_NANOS = 3_600_000_000_000L;
     private static final int MAX_REPLIES = 100; // a second, to packets that do not open
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long JUMP_MILLIS = 10_000;
     private static final long REPORT_NANOS = 60_000_000_000L;
     private static final int MIN_SENDERS = 4096;
     private static final int IDENTITIES = 4;
@@ -77,7 +76,6 @@ final class Contacts {
     private @Nullable Member self;
     private int members;
     private long forgotten;
-    private long epochMillis;
     private long repliesNanos;
     private int replies;
 
@@ -121,16 +119,6 @@ final class Contacts {
     /** The identity to which packets for this member are bound. */
     static long identity(Member member) {
         return Hash.join(Hash.of(member.name()), member.generation());
-    }
-
-    /**
-     * If the clock has jumped, this process may be a copy or a restored snapshot. It must not use the same counters
-     * again.
-     */
-    void wallClock(long epochMillis) {
-        long passed = epochMillis - this.epochMillis;
-        this.epochMillis = epochMillis;
-        if (envelope.sealed() && (passed < 0 || passed > JUMP_MILLIS)) envelope.renewSalt(epochMillis ^ nowNanos);
     }
 
     /** A valid packet named this member. */

@@ -15,6 +15,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.WallClock;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateReplica;
@@ -58,7 +59,6 @@ public final class NodeMachine implements Machine {
     private static final int PART_HEADER_BYTES = 8; // type and length of a message, with some reserve
     private static final int MAX_MESSAGES = 4096; // in one packet of a stream
     private static final int MANY_EFFECTS = 256;
-    private static final long JUMP_MILLIS = 1_000;
 
     private final NodeSettings settings;
     private final Envelope envelope;
@@ -72,6 +72,7 @@ public final class NodeMachine implements Machine {
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final List<Part> decoded = new ArrayList<>();
     private final Context context = new Context();
+    private final WallClock clock = new WallClock();
     private long received;
     private long unknownMessages;
     private long rememberedVersion;
@@ -138,8 +139,10 @@ public final class NodeMachine implements Machine {
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
             case Input.Commanded(long id, Command command) -> command(id, command);
             case Input.WallClock(long epochMillis) -> {
-                if (context.wallClock(epochMillis)) protocols.clockJumped(context);
-                contacts.wallClock(epochMillis);
+                // A copy of this process must not use the same counters again.
+                if (envelope.sealed() && clock.isBreak(epochMillis)) envelope.renewSalt(epochMillis ^ nowNanos);
+                long sleptNanos = clock.read(epochMillis, nowNanos);
+                if (sleptNanos != 0) protocols.slept(sleptNanos, context);
                 membership.wallClock(epochMillis, nowNanos);
             }
             case Input.Resolved(String host, int port, List<Address> addresses) ->
@@ -417,8 +420,6 @@ public final class NodeMachine implements Machine {
 
     private final class Context implements Protocols.Surroundings {
         private long nowNanos;
-        private long epochMillis; // at the last reading of the clock
-        private long epochNanos;
         private Effects effects = new Effects();
         private Roster roster = Roster.EMPTY;
         private long rosterVersion = -1;
@@ -434,17 +435,9 @@ public final class NodeMachine implements Machine {
             return nowNanos;
         }
 
-        /** Returns whether the clock has jumped. */
-        boolean wallClock(long epochMillis) {
-            boolean jumped = this.epochMillis != 0 && Math.abs(epochMillis - epochMillis()) > JUMP_MILLIS;
-            this.epochMillis = epochMillis;
-            epochNanos = nowNanos;
-            return jumped;
-        }
-
         @Override
         public long epochMillis() {
-            return epochMillis + (nowNanos - epochNanos) / 1_000_000;
+            return clock.epochMillis(nowNanos);
         }
 
         @Override

@@ -268,9 +268,9 @@ final class Protocols {
             if (each.nextDeadlineNanos <= node.nowNanos()) each.give(new Input.Tick<>(), node);
     }
 
-    /** Lets each protocol see each jump by itself. Otherwise a clock that is set back would hide a sleep after it. */
-    void clockJumped(Surroundings node) {
-        for (Runner<?, ?> each : all) tick(each, node);
+    void slept(long nanos, Surroundings node) {
+        touch(node);
+        for (Runner<?, ?> each : all) each.give(new Input.Slept<>(nanos), node);
     }
 
     /** The node has handled an input. Messages that waited only for its end leave now, without another wakeup. */

@@ -49,6 +49,12 @@ public interface Protocol<M extends Encodable, C> {
         /** A member answered a probe by datagram after this time. Only topics and coordinates receive this. */
         record Measured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
 
+        /**
+         * The {@link WallClock} has jumped forward: the machine slept for this time, or somebody set the clock. A
+         * negative time takes back the last such input, because the clock was set right again.
+         */
+        record Slept<M, C>(long nanos) implements Input<M, C> {}
+
         /** The deadline has passed. Ticks may also come early or twice. */
         record Tick<M, C>() implements Input<M, C> {}
     }

@@ -51,6 +51,7 @@ final class Repairs {
 
     private final TopicTurn turn;
     private final Store store;
+    private final Absences absences;
     private final LinkedHashMap<Id, Missing> missing = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Long> grafting = new LinkedHashMap<>(); // when a link began to join a tree
     private final LinkedHashMap<Long, Verdict> verdicts = new LinkedHashMap<>();
@@ -62,9 +63,10 @@ final class Repairs {
     long digestUntilNanos = Long.MAX_VALUE; // when it may change, even if nothing happens until then
     int digest;
 
-    Repairs(TopicTurn turn, Store store) {
+    Repairs(TopicTurn turn, Store store, Absences absences) {
         this.turn = turn;
         this.store = store;
+        this.absences = absences;
     }
 
     // ---- single messages
@@ -282,7 +284,7 @@ final class Repairs {
     void compare(Address peer) {
         // Useless comparisons become rarer: what a node has forgotten makes no difference that it could mend.
         long heard = turn.delivered + turn.lost;
-        boolean anyNews = heard != heardWhenCompared || turn.returnedNanos >= comparedNanos;
+        boolean anyNews = heard != heardWhenCompared || absences.returnedNanos >= comparedNanos;
         if (anyNews) fruitless = 0;
         if (turn.nowNanos - comparedNanos < turn.settings.settleNanos() << fruitless) return;
         if (!anyNews) fruitless = Math.min(fruitless + 1, 6);
@@ -306,7 +308,7 @@ final class Repairs {
         long sinceNanos = turn.forgottenNanos;
         if (ageMillis < Integer.MAX_VALUE) {
             sinceNanos = Math.max(sinceNanos, turn.nowNanos - ageMillis * 1_000_000L);
-            turn.forgottenBefore(sinceNanos);
+            absences.forgottenBefore(sinceNanos);
         }
         List<Integer> ours = hashes(theirs.size(), sinceNanos);
         List<Feed> differing = new ArrayList<>();

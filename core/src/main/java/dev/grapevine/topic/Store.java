@@ -174,6 +174,23 @@ final class Store {
 
     // ---- forgetting
 
+    /**
+     * The machine seems to have slept for {@code nanos}; if negative, for so much less than it seemed before. Meanwhile
+     * the others may have stopped to compare their sources. This node still remembers its own for the whole time: perhaps
+     * its clock was wrong, and copies of the messages are still around. But its copies are older than its own clock says,
+     * and must not outlast the memory of the others.
+     */
+    void slept(long nanos) {
+        for (Feed feed : turn.feeds.values()) {
+            for (Feed.Kept kept : feed.kept.values()) kept.sleptNanos = Math.max(0, kept.sleptNanos + nanos);
+            if (nanos > 0 && feed.isKnownOnlyHere()) continue; // it stays in comparisons, so that others learn of it
+            feed.sleptNanos = Math.max(0, feed.sleptNanos + nanos);
+            feed.goneSleptNanos = Math.max(0, feed.goneSleptNanos + nanos);
+        }
+        // A copy with that age would seem older than its receiver.
+        if (!turn.feeds.isEmpty()) turn.setNoLater(Every.SWEEP, turn.nowNanos);
+    }
+
     /** Drops what has expired, and plans the next sweep. A source that only has to be remembered costs nothing meanwhile. */
     void sweep() {
         long next = Long.MAX_VALUE;

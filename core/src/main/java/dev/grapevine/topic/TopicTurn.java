@@ -22,13 +22,9 @@ final class TopicTurn {
     private static final long MAX_SLOWNESS_NANOS = 2_000_000_000L;
     private static final int MOST_STRETCHES = 5; // late on more hops, a message is requested too early
     private static final long SPAN_NANOS = 10_000_000_000L;
-    private static final long JUMP_MILLIS = 1_000;
-    private static final long YEAR_MILLIS = 31_536_000_000L; // a larger jump means a wrong or unknown clock
     private static final long WAKING_NANOS = 1_000_000_000L;
-    private static final long MINUTE_NANOS = 60_000_000_000L;
     static final int WITNESSES = 3;
     static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
-    private static final int CATCHES_UP = 2; // each second among the others makes up for so many of absence
     private static final int MOST_PAUSES = 4; // between two packets of a flow
     private static final int LEAST_WINDOW = 40; // more than a child may leave unconfirmed
 
@@ -73,13 +69,8 @@ final class TopicTurn {
     long bytesSent;
 
     private final Fields measure = Fields.measure();
-    private long aheadMillis; // of the wall clock relative to this node's own
-    private long jumpedMillis; // how far the wall clock last jumped; 0 if it was set right
     private long wokeNanos = Long.MIN_VALUE / 2;
     private long waitedNanos;
-    private long awaySinceNanos; // when its last absence began
-    long returnedNanos = Long.MIN_VALUE / 2; // when it ended
-    private long missedNanos = Long.MIN_VALUE / 2; // when this node last reported that it was away
     private @Nullable Moment moment;
 
     TopicTurn(String self, long generation, TopicSettings settings) {
@@ -92,76 +83,17 @@ final class TopicTurn {
         this.moment = moment;
         this.effects = effects;
         nowNanos = moment.nowNanos();
-        long ahead = moment.epochMillis() - nowNanos / 1_000_000;
-        long jumped = ahead - aheadMillis;
-        aheadMillis = ahead;
-        if (Math.abs(jumped) <= JUMP_MILLIS || Math.abs(jumped) >= YEAR_MILLIS) return;
-        // A jump that undoes the last one sets a wrong clock right: the machine did not sleep.
-        boolean isSetRight = Math.abs(jumpedMillis + jumped) <= JUMP_MILLIS;
-        jumpedMillis = isSetRight ? 0 : jumped;
-        if (isSetRight && jumped < 0) slept(jumped * 1_000_000);
-        if (isSetRight || jumped < 0) return;
-        // The node's own clock stopped while its machine was suspended. Messages from that time concern the node.
-        missedNanos -= jumped * 1_000_000;
-        returnedNanos -= jumped * 1_000_000;
-        awaySinceNanos -= jumped * 1_000_000;
-        woke(jumped * 1_000_000);
-        if (linkedNanos == Long.MAX_VALUE) return;
-        linkedNanos -= jumped * 1_000_000;
-        slept(jumped * 1_000_000);
-    }
-
-    /**
-     * The machine seems to have slept for {@code nanos}; if negative, for so much less than it seemed before. Meanwhile
-     * the others may have stopped to compare their sources. This node still remembers its own for the whole time: perhaps
-     * its clock was wrong, and copies of the messages are still around. But its copies are older than its own clock says,
-     * and must not outlast the memory of the others.
-     */
-    private void slept(long nanos) {
-        for (Feed feed : feeds.values()) {
-            for (Feed.Kept kept : feed.kept.values()) kept.sleptNanos = Math.max(0, kept.sleptNanos + nanos);
-            if (nanos > 0 && feed.isKnownOnlyHere())
-                continue; // it stays in comparisons, so that the others learn of it
-            feed.sleptNanos = Math.max(0, feed.sleptNanos + nanos);
-            feed.goneSleptNanos = Math.max(0, feed.goneSleptNanos + nanos);
-        }
-        if (!feeds.isEmpty())
-            setNoLater(Every.SWEEP, nowNanos); // a copy with that age would seem older than its receiver
     }
 
     /** This node did nothing for {@code nanos}. What is handled in the next second may have waited all that time. */
     void woke(long nanos) {
         wokeNanos = nowNanos;
         waitedNanos = nanos;
-        away(nanos);
     }
 
     /** When a message was published that is {@code ageMillis} old by its sender. */
     long bornNanos(int ageMillis) {
         return nowNanos - ageMillis * 1_000_000L - (nowNanos - wokeNanos < WAKING_NANOS ? waitedNanos : 0);
-    }
-
-    /** This node received nothing for {@code nanos}. Absences add up if it had no time to catch up between them. */
-    void away(long nanos) {
-        long behindNanos = 0;
-        long gapNanos = nowNanos - nanos - returnedNanos; // negative if two signs show the same absence
-        if (gapNanos < MINUTE_NANOS && missedNanos < returnedNanos)
-            behindNanos = returnedNanos - awaySinceNanos + Math.min(gapNanos, -CATCHES_UP * gapNanos);
-        awaySinceNanos = nowNanos - nanos - Math.max(0, behindNanos);
-        returnedNanos = nowNanos;
-        if (nowNanos - awaySinceNanos >= settings.compareNanos() && linkedNanos != Long.MAX_VALUE) missed();
-    }
-
-    /** A peer has forgotten sources whose newest message is older than {@code nanos}. */
-    void forgottenBefore(long nanos) {
-        if (nowNanos - returnedNanos < MINUTE_NANOS && awaySinceNanos < nanos && linkedNanos < nanos) missed();
-    }
-
-    /** Reports an absence once, although several signs of it may follow one another. */
-    private void missed() {
-        if (awaySinceNanos < missedNanos && nowNanos - missedNanos < MINUTE_NANOS) return;
-        missedNanos = nowNanos;
-        publish(new TopicEvent.Missed(nowNanos - awaySinceNanos));
     }
 
     Moment moment() {

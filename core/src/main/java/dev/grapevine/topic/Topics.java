@@ -47,11 +47,7 @@ import org.jspecify.annotations.Nullable;
  * until it has caught up, so that it delays nobody.
  */
 public final class Topics implements Protocol<TopicMessage, TopicCommand> {
-    private static final long PARTITION_NANOS = 60_000_000_000L; // within this time the members of a healed side return
-
-    /**
-     * Counts since the start. {@code payloadsReceived} includes messages that were here already.
-     */
+    /** Counts since the start. {@code payloadsReceived} includes messages that were here already. */
     public record Counters(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
@@ -64,9 +60,7 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
     private final Tree tree;
     private final Publishing publishing;
     private final RingNeighbors rings;
-    private final Map<String, Long> failedNanos = new HashMap<>(); // when each failed member failed; only looked up
-    private String returned = ""; // the member that last returned after a long time
-    private long returnedNanos = Long.MIN_VALUE / 2;
+    private final Absences absences;
 
     /**
      * @param self this node's name
@@ -77,7 +71,8 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
         redundancy = new Redundancy(turn);
         contents = new Contents(turn);
         store = new Store(turn, contents);
-        repairs = new Repairs(turn, store);
+        absences = new Absences(turn);
+        repairs = new Repairs(turn, store, absences);
         pushes = new Pushes(turn, repairs);
         tree = new Tree(turn, redundancy, contents, store, repairs, pushes);
         publishing = new Publishing(turn, redundancy, contents, store, tree);
@@ -99,8 +94,12 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             case Input.Changed(SelfChanged(Member self, Member before)) -> {
                 if (self.generation() != before.generation()) publishing.live(self.generation());
             }
-            case Input.Changed(MembershipEvent.Rejoined rejoined) -> turn.away(rejoined.silentNanos());
-            case Input.Changed(MembershipEvent.Paused paused) -> turn.woke(paused.lostNanos());
+            case Input.Changed(MembershipEvent.Rejoined rejoined) -> absences.away(rejoined.silentNanos());
+            case Input.Changed(MembershipEvent.Paused paused) -> absences.paused(paused.lostNanos());
+            case Input.Slept(long nanos) -> {
+                if (nanos > 0) absences.slept(nanos);
+                if (nanos < 0 || turn.linkedNanos != Long.MAX_VALUE) store.slept(nanos);
+            }
             case Input.Differs(Address peer) -> repairs.compare(peer);
             case Input.Broken(Address peer) -> pushes.doubt(peer);
             case Input.Measured(Member member, long nanos) -> {
@@ -158,7 +157,7 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
         Member member = change.member();
         Address address = member.address();
         Member before = change.before();
-        noteAbsence(change);
+        absences.changed(change);
         boolean anotherLife = before != null && before.generation() != member.generation();
         // The peer's earlier process is gone, with its messages and its place in the trees. The new one is as near.
         if (anotherLife && turn.neighbors.contains(address)) {
@@ -174,27 +173,6 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             contents.transfers.gone(address, turn.nowNanos);
         }
         turn.view = Math.max(1, turn.moment().liveMembers());
-    }
-
-    /**
-     * If several members return after a long time, a partition has healed, and nobody may know what they published. A
-     * member that failed long ago was forgotten. It joins again, but its generation shows that it has run all the time.
-     */
-    private void noteAbsence(MemberChanged change) {
-        if (turn.settings.partial()) return; // neighbours come and go all the time
-        Member member = change.member();
-        Long failed = failedNanos.remove(member.name());
-        if (change.kind() == MembershipEvent.Kind.FAILED) failedNanos.put(member.name(), turn.nowNanos);
-        if (!member.isLive() || member.name().equals(turn.self)) return;
-        long away = 0;
-        if (failed != null) away = turn.nowNanos - failed;
-        else if (change.kind() == MembershipEvent.Kind.JOINED && turn.linkedNanos != Long.MAX_VALUE)
-            away = Math.min(
-                    turn.nowNanos - turn.linkedNanos, (turn.moment().epochMillis() - member.generation()) * 1_000_000);
-        if (away < turn.settings.compareNanos()) return;
-        if (!member.name().equals(returned) && turn.nowNanos - returnedNanos < PARTITION_NANOS) turn.away(away);
-        returned = member.name();
-        returnedNanos = turn.nowNanos;
     }
 
     private void followRings(Member changed) {

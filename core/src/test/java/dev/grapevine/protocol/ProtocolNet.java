@@ -115,6 +115,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         long sleptNanos; // how far its own clock is behind
         int live = 1;
         long driftMillis;
+        WallClock clock = new WallClock();
         List<Member> members = List.of(); // as this node knows them, by index
         Roster roster = Roster.EMPTY;
         boolean rosterStale = true;
@@ -292,6 +293,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         node.self = new Member(
                 before.name(), before.generation() + 1, 0, Status.ALIVE, before.address(), before.tags(), 1, 1);
         node.machine = maker.make(node.self, node.random.split());
+        node.clock = new WallClock();
         node.up = true;
         node.members = List.of();
         node.rosterStale = true;
@@ -300,6 +302,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     private void started(Node node) {
+        node.clock.read(node.epochMillis(), node.nowNanos());
         if (probeNanos > 0) plan(nowNanos + 1 + node.random.nextLong(probeNanos), node, new What.Probe());
         membershipChanged();
         settle(node);
@@ -519,6 +522,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     private void handle(Node node, Input<M, C> input) {
+        long sleptNanos = node.clock.read(node.epochMillis(), node.nowNanos());
+        if (sleptNanos != 0) handle(node, new Input.Slept<>(sleptNanos));
         List<Effect<M>> effects = new ArrayList<>();
         node.machine.handle(input, node, effects);
         for (Effect<M> effect : effects) perform(node, effect);

@@ -51,10 +51,10 @@ class TopicsTest {
     private static final long KEY = OTHER.key();
 
     /** A node that knows these members, at this time. */
-    private record Now(long nowNanos, int liveMembers, long aheadMillis) implements Moment {
+    private record Now(long nowNanos, int liveMembers) implements Moment {
         @Override
         public long epochMillis() {
-            return nowNanos / MS + aheadMillis;
+            return nowNanos / MS;
         }
 
         @Override
@@ -88,7 +88,6 @@ class TopicsTest {
         }
     }
 
-    private long aheadMillis; // of the wall clock
     private Topics node = new Topics("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
 
     @BeforeEach
@@ -109,8 +108,8 @@ class TopicsTest {
     /** Handles an input, followed by a tick as in a real node. */
     private List<Effect<TopicMessage>> handle(Input<TopicMessage, TopicCommand> input, long nowNanos) {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        node.handle(input, new Now(nowNanos, 4, aheadMillis), effects);
-        node.handle(new Input.Tick<>(), new Now(nowNanos, 4, aheadMillis), effects);
+        node.handle(input, new Now(nowNanos, 4), effects);
+        node.handle(new Input.Tick<>(), new Now(nowNanos, 4), effects);
         return effects;
     }
 
@@ -545,8 +544,7 @@ class TopicsTest {
     @Test
     void aWrongClockThatIsSetRightBringsNoMessageAgain() {
         assertThat(receive(B, payload(1, 0), 0)).contains(delivered(OTHER, 1, B, 0));
-        aheadMillis = 3 * 86_400_000L;
-        tick(61_000 * MS);
+        handle(new Input.Slept<>(3 * 86_400_000L * MS), 61_000 * MS);
         tick(63_000 * MS);
         assertThat(receive(C, payload(1, 0), 64_000 * MS)).noneMatch(effect -> effect instanceof Effect.Publish);
     }

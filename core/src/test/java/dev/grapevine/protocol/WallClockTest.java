@@ -1,0 +1,29 @@
+package dev.grapevine.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WallClockTest {
+    private static final long START_MILLIS = 1_700_000_000_000L;
+    private static final long SECOND = 1_000_000_000L;
+
+    @ParameterizedTest(name = "jumps of {0} s and {1} s are sleeps of {2} s and {3} s")
+    @CsvSource({"0, 1, 0, 0", "60, 60, 60, 60", "60, -60, 60, -60", "-60, 60, 0, 0", "-60, 90, 0, 90", "40000000, 0, 0, 0"})
+    void aJumpForwardIsASleepUnlessItSetsTheClockRight(long first, long second, long slept, long sleptThen) {
+        WallClock clock = new WallClock();
+        assertThat(clock.read(START_MILLIS, 0)).isZero();
+        assertThat(clock.read(START_MILLIS + (1 + first) * 1_000, SECOND)).isEqualTo(slept * SECOND);
+        assertThat(clock.read(START_MILLIS + (2 + first + second) * 1_000, 2 * SECOND))
+                .isEqualTo(sleptThen * SECOND);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, true", "0, false", "10000, false", "10001, true"})
+    void aReadingFarFromTheLastOneIsABreak(long passedMillis, boolean isBreak) {
+        WallClock clock = new WallClock();
+        clock.read(START_MILLIS, 0);
+        assertThat(clock.isBreak(START_MILLIS + passedMillis)).isEqualTo(isBreak);
+    }
+}
