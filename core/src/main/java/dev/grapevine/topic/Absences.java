@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Timer;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -15,8 +16,13 @@ final class Absences {
     private static final long LONG_AGO = Long.MIN_VALUE / 2;
     private static final int CATCHES_UP = 2; // each second among the others makes up for so many of absence
 
+    /** A process that this node has missed since then. */
+    private record Absent(long generation, long sinceNanos) {}
+
     private final TopicTurn turn;
-    private final Map<String, Long> failedNanos = new HashMap<>(); // when each failed member failed; only looked up
+    private final Map<String, Absent> absent = new HashMap<>(); // by name, until it is back or forgotten; only looked up
+    long answeredNanos = LONG_AGO; // when a member last answered a probe
+    private long answeredBeforeSleepNanos = LONG_AGO;
     private String other = ""; // the member that last returned after a long time
     private long otherNanos = LONG_AGO; // when it did
     private long awaySinceNanos; // when this node's last absence began
@@ -29,6 +35,7 @@ final class Absences {
 
     /** The node's own clock stopped while its machine was suspended. Messages from that time concern the node. */
     void slept(long nanos) {
+        answeredBeforeSleepNanos = answeredNanos;
         missedNanos -= nanos;
         returnedNanos -= nanos;
         awaySinceNanos -= nanos;
@@ -74,17 +81,32 @@ final class Absences {
     void changed(MemberChanged change) {
         if (turn.settings.partial()) return; // neighbours come and go all the time
         Member member = change.member();
-        Long failed = failedNanos.remove(member.name());
-        if (change.kind() == Kind.FAILED) failedNanos.put(member.name(), turn.nowNanos);
+        Kind kind = change.kind();
+        if (kind == Kind.SUSPECTED || kind == Kind.FAILED) {
+            absent.putIfAbsent(member.name(), new Absent(member.generation(), turn.nowNanos));
+            return;
+        }
+        if (kind == Kind.FORGOTTEN) absent.remove(member.name());
         if (!member.isLive() || member.name().equals(turn.self)) return;
+        Absent was = absent.remove(member.name());
+        if (was != null && was.generation == member.generation()) remind(member, was.sinceNanos);
         long away = 0;
-        if (failed != null) away = turn.nowNanos - failed;
-        else if (change.kind() == Kind.JOINED && turn.linkedNanos != Long.MAX_VALUE)
+        if (was != null) away = turn.nowNanos - was.sinceNanos;
+        else if (kind == Kind.JOINED && turn.linkedNanos != Long.MAX_VALUE)
             away = Math.min(
                     turn.nowNanos - turn.linkedNanos, (turn.moment().epochMillis() - member.generation()) * 1_000_000);
         if (away < turn.settings.compareNanos()) return;
         if (!member.name().equals(other) && turn.nowNanos - otherNanos < MINUTE_NANOS) away(away);
         other = member.name();
         otherNanos = turn.nowNanos;
+    }
+
+    /**
+     * Plans {@link Repairs#remind}. The member was gone some time before anybody missed it. But if nobody answered after
+     * that, this node was cut off itself, and the member has all that it has from that time.
+     */
+    private void remind(Member member, long sinceNanos) {
+        if (sinceNanos < answeredBeforeSleepNanos) sinceNanos -= MINUTE_NANOS;
+        turn.timers.set(new Timer.Remind(member.name(), sinceNanos, turn.settings.settleNanos()), turn.nowNanos);
     }
 }

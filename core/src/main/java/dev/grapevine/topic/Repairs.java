@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.topic.TopicTurn.Timer;
+import dev.grapevine.membership.Member;
 import java.util.Arrays;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Gone;
@@ -317,6 +319,25 @@ final class Repairs {
             if (isCompared(feed, sinceNanos) && !ours.get(hash).equals(theirs.get(hash))) differing.add(feed);
         }
         sendTops(from, differing);
+    }
+
+    /**
+     * Sources leave the comparisons early if the machine seems to have slept. If its clock was only set, a member that was
+     * away meanwhile would never learn of them, unless another one has them too. So this node names them to that member,
+     * ever more rarely, for as long as its own clock would compare them. The others have had them and may have forgotten.
+     */
+    void remind(Timer.Remind due) {
+        List<Feed> early = new ArrayList<>();
+        for (Feed feed : turn.feeds.values()) {
+            long untilNanos = comparedUntilNanos(feed);
+            if (turn.nowNanos < untilNanos || turn.nowNanos >= untilNanos + feed.sleptNanos) continue;
+            if (feed.isReliable() && feed.newestNanos >= due.sinceNanos()) early.add(feed);
+        }
+        Member member = turn.moment().member(due.member());
+        if (early.isEmpty() || member == null) return;
+        if (member.isLive()) sendTops(member.address(), early);
+        long waitNanos = Math.min(2 * due.waitNanos(), turn.settings.compareNanos() / 8);
+        turn.timers.set(new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), turn.nowNanos + due.waitNanos());
     }
 
     /** Informs a peer up to where this node has the messages. */

@@ -30,6 +30,9 @@ final class TopicTurn {
 
     sealed interface Timer {
         record Retry(Address peer) implements Timer {}
+
+        /** Tell a member of sources with messages since then; the next time after {@code waitNanos}. */
+        record Remind(String member, long sinceNanos, long waitNanos) implements Timer {}
     }
 
     /** Names a message. As a timer, it says when to request the message. */

@@ -104,6 +104,7 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             case Input.Broken(Address peer) -> pushes.doubt(peer);
             case Input.Measured(Member member, long nanos) -> {
                 if (turn.neighbors.contains(member.address())) turn.peer(member.address()).distanceNanos = nanos;
+                absences.answeredNanos = turn.nowNanos;
                 repairs.refreshDigest();
                 return; // this happens every second and causes nothing else
             }
@@ -205,6 +206,7 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
                 case Every.FLUSH_ACKS -> pushes.flushAcks();
                 case Every.FLUSH_LAZY -> pushes.flushLazy();
                 case Timer.Retry(Address peer) -> pushes.retry(peer);
+                case Timer.Remind remind -> repairs.remind(remind);
                 case Id missing -> repairs.missingDue(missing);
                 case Every.SWEEP -> {
                     store.sweep();

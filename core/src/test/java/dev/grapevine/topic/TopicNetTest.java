@@ -318,6 +318,58 @@ class TopicNetTest {
         for (int node = 1; node < 3; node++) assertThat(lost(node)).containsExactly("1..1");
     }
 
+    /** Node 1 confirms the message, or publishes it, and dies. The clock of node 0 is then the only one that counts. */
+    @ParameterizedTest(name = "published by {0}, {1} s before the others miss two members, retained for {2} min")
+    @CsvSource({"0, 0, 1", "1, 0, 1", "0, 5, 1", "0, 0, 600"})
+    void aClockThatGoesForwardAtTheLastHolderHidesNoLoss(int publisher, int unnoticedSeconds, int retentionMinutes) {
+        start(4);
+        net.passes((from, to) -> from / 2 == to / 2);
+        if (unnoticedSeconds == 0) net.partition(0, 0, 1, 1);
+        net.run(SECOND);
+        net.ask(publisher, new TopicCommand.Publish("t", Guarantee.REPAIRED, retentionMinutes * MINUTE_MILLIS, new byte[3]));
+        net.run(unnoticedSeconds * SECOND);
+        net.partition(0, 0, 1, 1);
+        net.run(5 * SECOND);
+        net.crash(1);
+        net.drift(0, 48 * HOUR / MS);
+        net.run(5 * SECOND);
+        net.heal();
+        net.run(5 * SECOND); // the first reminders get lost
+        net.passes((from, to) -> true);
+        net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
+        for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
+    }
+
+    @Test
+    void aMachineThatLosesItsNetworkAndSleepsForDaysReportsNoLossToThoseWhoHadItsMessages() {
+        start(3);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(2 * SECOND);
+        net.partition(0, 1, 1);
+        net.run(5 * SECOND);
+        net.sleep(0, 48 * HOUR);
+        net.run(48 * HOUR + 5 * SECOND);
+        net.heal();
+        net.run(HOUR);
+        for (int node = 1; node < 3; node++) assertThat(lost(node)).isEmpty();
+    }
+
+    /** Members that have failed for long count as left before they are forgotten. */
+    @Test
+    void aPartitionThatHealsWhileItsOtherSideCountsAsLeftIsReported() {
+        start(4);
+        net.partition(0, 0, 1, 1);
+        net.run(72 * HOUR);
+        for (int i = 2; i < 4; i++) {
+            Member left = net.moment(i).self().as(Status.LEFT, 0);
+            Evidence evidence = new Evidence(0, Status.LEFT, 0, "n0", List.of(), List.of(), 0, null, 0, "it failed");
+            net.give(0, new Input.Changed<>(new MemberChanged(Kind.LEFT, left, left.as(Status.FAILED, 0), evidence)));
+        }
+        net.heal();
+        net.run(SECOND);
+        assertThat(lost(0)).containsExactly("unknown");
+    }
+
     /** Its own clock stands still, so that the second time seems to follow at once. */
     @Test
     void aMachineThatSleepsForDaysTwiceLearnsTwiceThatItMayHaveMissedMessages() {
