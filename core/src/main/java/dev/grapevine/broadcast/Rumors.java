@@ -1,7 +1,5 @@
 package dev.grapevine.broadcast;
 
-import dev.grapevine.membership.Member;
-import dev.grapevine.wire.Encodable;
 import dev.grapevine.broadcast.RumorMessage.Copies;
 import dev.grapevine.broadcast.RumorMessage.Copy;
 import dev.grapevine.broadcast.RumorMessage.Digest;
@@ -10,10 +8,12 @@ import dev.grapevine.broadcast.RumorMessage.Range;
 import dev.grapevine.broadcast.RumorMessage.Request;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Exchange;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Mark;
 import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol;
+import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -178,7 +178,8 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
             }
             case Input.Changed(MembershipEvent.Paused paused) -> woke(paused.lostNanos());
             case Input.Slept(long nanos) when nanos > 0 -> woke(nanos);
-            case Input.Tick() when nowNanos >= nextPeriodNanos -> {
+            case Input.Tick()
+            when nowNanos >= nextPeriodNanos -> {
                 nextPeriodNanos = neverSleeps() || isSpreading() ? nextPeriod() : Long.MAX_VALUE;
                 // Twice as long as others offer a rumor: nodes stop at different times, and an unnamed rumor would be
                 // offered again.
@@ -273,7 +274,8 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     }
 
     private boolean isRequested(Copy copy) {
-        return unrequested(copy.source(), List.of(new Range(copy.sequence(), copy.sequence()))).isEmpty();
+        return unrequested(copy.source(), List.of(new Range(copy.sequence(), copy.sequence())))
+                .isEmpty();
     }
 
     /** The parts of {@code ranges} that this node has not requested lately. */
@@ -290,8 +292,8 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
     }
 
     private void publish(Copy copy, Address from) {
-        effects.add(new Effect.Publish<>(
-                new Rumor(id(copy), copy.payload(), copy.origin(), from, copy.hops(), nowNanos)));
+        effects.add(
+                new Effect.Publish<>(new Rumor(id(copy), copy.payload(), copy.origin(), from, copy.hops(), nowNanos)));
         if (nextPeriodNanos == Long.MAX_VALUE) nextPeriodNanos = nextPeriod();
     }
 
@@ -350,14 +352,10 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         return lines;
     }
 
-    private void exchange(
-            List<Address> peers,
-            List<Line> lines,
-            boolean complete) {
+    private void exchange(List<Address> peers, List<Line> lines, boolean complete) {
         boolean asks = complete || settings.direction() != Exchange.PUSH;
         boolean offers = complete || settings.direction() != Exchange.PULL;
-        for (Digest digest : digests(asks, offers, complete, lines))
-            for (Address peer : peers) send(peer, digest);
+        for (Digest digest : digests(asks, offers, complete, lines)) for (Address peer : peers) send(peer, digest);
     }
 
     /** Digests that fit one datagram each and together cover all sources. */
@@ -366,7 +364,9 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         List<Digest> digests = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {
             long low = i == 0 ? Long.MIN_VALUE : parts.get(i).getFirst().source();
-            long high = i + 1 == parts.size() ? Long.MAX_VALUE : parts.get(i + 1).getFirst().source() - 1;
+            long high = i + 1 == parts.size()
+                    ? Long.MAX_VALUE
+                    : parts.get(i + 1).getFirst().source() - 1;
             digests.add(new Digest(asks, offers, complete, low, high, parts.get(i)));
         }
         return digests;
@@ -404,8 +404,7 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
         });
         offered.keySet().removeIf(source -> source < digest.low() || source > digest.high());
         if (offered.isEmpty()) return;
-        for (Digest offer : digests(false, true, false, List.copyOf(offered.values())))
-            send(to, offer);
+        for (Digest offer : digests(false, true, false, List.copyOf(offered.values()))) send(to, offer);
     }
 
     private void request(Address from, List<Line> offered) {
@@ -440,7 +439,8 @@ public final class Rumors implements Protocol<RumorMessage, Gossip> {
             Source source = sources.get(line.source());
             if (source == null) continue;
             for (Range range : line.ranges())
-                for (Held held : source.held.subMap(range.first(), range.last() + 1).values()) {
+                for (Held held :
+                        source.held.subMap(range.first(), range.last() + 1).values()) {
                     if (bytes >= budgetBytes + datagramBytes) return copies;
                     copies.add(held.copy.after(Math.max(0, nowMillis() - held.bornMillis), held.copy.hops()));
                     bytes += copies.getLast().sizeBytes();

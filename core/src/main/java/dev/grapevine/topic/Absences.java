@@ -1,9 +1,9 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Timer;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.topic.TopicTurn.Timer;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -20,7 +20,8 @@ final class Absences {
     private record Absent(long generation, long sinceNanos) {}
 
     private final TopicTurn turn;
-    private final Map<String, Absent> absent = new HashMap<>(); // by name, until it is back or forgotten; only looked up
+    private final Map<String, Absent> absent =
+            new HashMap<>(); // by name, until it is back or forgotten; only looked up
     long answeredNanos = LONG_AGO; // when a member last answered a probe
     private long answeredBeforeSleepNanos = LONG_AGO;
     private String other = ""; // the member that last returned after a long time

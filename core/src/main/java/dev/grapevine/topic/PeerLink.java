@@ -1,8 +1,8 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Want;
+import dev.grapevine.topic.TopicTurn.Id;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

@@ -1,12 +1,12 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.transfer.Content;
-import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.topic.TopicCommand.Delivery;
 import dev.grapevine.topic.TopicTurn.Every;
+import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;

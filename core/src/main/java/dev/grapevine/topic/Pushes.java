@@ -1,12 +1,12 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Id;
-import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Held;
+import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicTurn.Every;
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.topic.TopicTurn.Timer;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,7 +208,8 @@ final class Pushes {
     private static Acked acked(Feed feed) {
         if (!feed.isReliable()) return new Acked(feed.key, feed.highest, List.of());
         if (feed.above.isEmpty()) return new Acked(feed.key, feed.low, List.of());
-        List<Long> newest = feed.above.reversed().stream().limit(TopicMessage.MAX_OTHERS).toList();
+        List<Long> newest =
+                feed.above.reversed().stream().limit(TopicMessage.MAX_OTHERS).toList();
         return new Acked(feed.key, feed.low, newest.reversed());
     }
 

@@ -3,7 +3,6 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicTurn.Every;
 import dev.grapevine.wire.Hash;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 

@@ -1,15 +1,14 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Timer;
-import dev.grapevine.membership.Member;
-import java.util.Arrays;
 import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicMessage.Gone;
-import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Top;
 import dev.grapevine.topic.TopicTurn.Id;
+import dev.grapevine.topic.TopicTurn.Timer;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -334,7 +333,9 @@ final class Repairs {
             if (feed.isReliable() && feed.newestNanos >= due.sinceNanos()) early.add(feed);
         }
         Member member = turn.moment().member(due.member());
-        if (early.isEmpty() || member == null) return;
+        // The clock may also jump before the member has caught up.
+        boolean catchesUp = due.waitNanos() <= 8 * turn.settings.settleNanos() && !turn.feeds.isEmpty();
+        if (early.isEmpty() && !catchesUp || member == null) return;
         if (member.isLive()) sendTops(member.address(), early);
         long waitNanos = Math.min(2 * due.waitNanos(), turn.settings.compareNanos() / 8);
         turn.timers.set(new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), turn.nowNanos + due.waitNanos());

@@ -1,7 +1,7 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.membership.Member;
 import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicTurn.Every;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -9,22 +8,17 @@ import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.protocol.Mark;
 import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol;
-import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Top;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicTurn.Every;
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.topic.TopicTurn.Timer;
-import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Broadcasts messages on topics; each publisher chooses a guarantee. The protocol is epidemic broadcast trees (Leitão,
@@ -254,7 +248,8 @@ public final class Topics implements Protocol<TopicMessage, TopicCommand> {
             case TopicMessage.Gone gone -> repairs.onGone(from, gone);
             case TopicMessage.Inquire inquiry -> publishing.onInquiry(inquiry);
             case TopicMessage.Report report -> publishing.onReport(from, report);
-            case TopicMessage.Transfer(TransferMessage about) -> contents.transfers.received(from, about, turn.nowNanos);
+            case TopicMessage.Transfer(TransferMessage about) ->
+                contents.transfers.received(from, about, turn.nowNanos);
         }
     }
 

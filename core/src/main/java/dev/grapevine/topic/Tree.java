@@ -1,11 +1,11 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.Roster;
 import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Urgency;
+import dev.grapevine.topic.TopicTurn.Id;
 import dev.grapevine.topic.TopicTurn.Timer;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,14 @@ class WallClockTest {
     private static final long SECOND = 1_000_000_000L;
 
     @ParameterizedTest(name = "jumps of {0} s and {1} s are sleeps of {2} s and {3} s")
-    @CsvSource({"0, 1, 0, 0", "60, 60, 60, 60", "60, -60, 60, -60", "-60, 60, 0, 0", "-60, 90, 0, 90", "40000000, 0, 0, 0"})
+    @CsvSource({
+        "0, 1, 0, 0",
+        "60, 60, 60, 60",
+        "60, -60, 60, -60",
+        "-60, 60, 0, 0",
+        "-60, 90, 0, 90",
+        "40000000, 0, 0, 0"
+    })
     void aJumpForwardIsASleepUnlessItSetsTheClockRight(long first, long second, long slept, long sleptThen) {
         WallClock clock = new WallClock();
         assertThat(clock.read(START_MILLIS, 0)).isZero();

@@ -29,7 +29,14 @@ class TopicMessageTest {
     private static final List<TopicMessage> SAMPLES = List.of(
             new TopicMessage.Payload(SOURCE.key(), SOURCE, 1, 0, 0, false, new byte[0], null),
             new TopicMessage.Payload(
-                    SOURCE.key(), SOURCE, TopicMessage.MAX_SEQUENCE, 255, Integer.MAX_VALUE, true, new byte[] {1, 2, 3}, null),
+                    SOURCE.key(),
+                    SOURCE,
+                    TopicMessage.MAX_SEQUENCE,
+                    255,
+                    Integer.MAX_VALUE,
+                    true,
+                    new byte[] {1, 2, 3},
+                    null),
             new TopicMessage.Payload(SOURCE.key(), SOURCE, 3, 1, 7, false, new byte[0], CONTENT),
             new TopicMessage.Announce(Urgency.CONFIRM, List.of()),
             new TopicMessage.Announce(Urgency.CONFIRM, List.of(new Held(-1, 7, 3), new Held(5, 1L << 40, 0, 4000))),

@@ -326,7 +326,9 @@ class TopicNetTest {
         net.passes((from, to) -> from / 2 == to / 2);
         if (unnoticedSeconds == 0) net.partition(0, 0, 1, 1);
         net.run(SECOND);
-        net.ask(publisher, new TopicCommand.Publish("t", Guarantee.REPAIRED, retentionMinutes * MINUTE_MILLIS, new byte[3]));
+        net.ask(
+                publisher,
+                new TopicCommand.Publish("t", Guarantee.REPAIRED, retentionMinutes * MINUTE_MILLIS, new byte[3]));
         net.run(unnoticedSeconds * SECOND);
         net.partition(0, 0, 1, 1);
         net.run(5 * SECOND);
@@ -338,6 +340,20 @@ class TopicNetTest {
         net.passes((from, to) -> true);
         net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
         for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
+    }
+
+    @Test
+    void clocksThatGoForwardBeforeAMemberHasCaughtUpHideNoLoss() {
+        start(3);
+        net.partition(0, 0, 1);
+        net.run(SECOND);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(90 * SECOND);
+        net.heal();
+        net.run(1);
+        for (int node = 0; node < 2; node++) net.drift(node, 48 * HOUR / MS);
+        net.run(60 * SECOND);
+        assertThat(lost(2)).containsExactly("1..1");
     }
 
     @Test

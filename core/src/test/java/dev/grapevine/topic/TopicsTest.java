@@ -186,7 +186,9 @@ class TopicsTest {
                         send(C, offer),
                         send(D, offer));
         assertThat(receive(B, new Want(OWN.key(), 1, 1, true), 6)).containsExactly(send(B, given(OWN, 1, 0, 0)));
-        assertThat(node.turn.neighbors).filteredOn(node.turn.feeds.get(OWN.key())::pushesTo).containsExactly(B);
+        assertThat(node.turn.neighbors)
+                .filteredOn(node.turn.feeds.get(OWN.key())::pushesTo)
+                .containsExactly(B);
     }
 
     @Test
@@ -507,7 +509,10 @@ class TopicsTest {
     void aNodeWaitsLongerIfPayloadsUsuallyFollowTheirAnnouncementsLate() {
         receive(B, payload(1, 0), 0);
         receive(C, announce(Urgency.LAZY, 2, 0), 0);
-        receive(B, new Payload(OTHER.key(), OTHER, 2, 0, 0, false, new byte[2_000], null), 300 * MS); // this long by stream
+        receive(
+                B,
+                new Payload(OTHER.key(), OTHER, 2, 0, 0, false, new byte[2_000], null),
+                300 * MS); // this long by stream
         receive(C, announce(Urgency.LAZY, 3, 0), 301 * MS);
         assertThat(tick(900 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
         assertThat(tick(1_302 * MS)).contains(send(C, new Want(KEY, 3, 3, false)));
