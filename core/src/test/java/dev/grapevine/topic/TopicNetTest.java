@@ -276,7 +276,7 @@ class TopicNetTest {
     void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
         start(3);
         Source source = new Source("t", "gone", 1, Guarantee.ORDERED, MINUTE_MILLIS);
-        var second = new TopicMessage.Payload(source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+        var second = new TopicMessage.Payload(source.key(), source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
         net.give(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
         assertThat(delivered(2)).hasSize(1);
@@ -318,6 +318,74 @@ class TopicNetTest {
         for (int node = 1; node < 3; node++) assertThat(lost(node)).containsExactly("1..1");
     }
 
+    /** Node 1 confirms the message, or publishes it, and dies. The clock of node 0 is then the only one that counts. */
+    @ParameterizedTest(name = "published by {0}, {1} s before the others miss two members, retained for {2} min")
+    @CsvSource({"0, 0, 1", "1, 0, 1", "0, 5, 1", "0, 0, 600"})
+    void aClockThatGoesForwardAtTheLastHolderHidesNoLoss(int publisher, int unnoticedSeconds, int retentionMinutes) {
+        start(4);
+        net.passes((from, to) -> from / 2 == to / 2);
+        if (unnoticedSeconds == 0) net.partition(0, 0, 1, 1);
+        net.run(SECOND);
+        net.ask(
+                publisher,
+                new TopicCommand.Publish("t", Guarantee.REPAIRED, retentionMinutes * MINUTE_MILLIS, new byte[3]));
+        net.run(unnoticedSeconds * SECOND);
+        net.partition(0, 0, 1, 1);
+        net.run(5 * SECOND);
+        net.crash(1);
+        net.drift(0, 48 * HOUR / MS);
+        net.run(5 * SECOND);
+        net.heal();
+        net.run(5 * SECOND); // the first reminders get lost
+        net.passes((from, to) -> true);
+        net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
+        for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
+    }
+
+    @Test
+    void clocksThatGoForwardBeforeAMemberHasCaughtUpHideNoLoss() {
+        start(3);
+        net.partition(0, 0, 1);
+        net.run(SECOND);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(90 * SECOND);
+        net.heal();
+        net.run(1);
+        for (int node = 0; node < 2; node++) net.drift(node, 48 * HOUR / MS);
+        net.run(60 * SECOND);
+        assertThat(lost(2)).containsExactly("1..1");
+    }
+
+    @Test
+    void aMachineThatLosesItsNetworkAndSleepsForDaysReportsNoLossToThoseWhoHadItsMessages() {
+        start(3);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(2 * SECOND);
+        net.partition(0, 1, 1);
+        net.run(5 * SECOND);
+        net.sleep(0, 48 * HOUR);
+        net.run(48 * HOUR + 5 * SECOND);
+        net.heal();
+        net.run(HOUR);
+        for (int node = 1; node < 3; node++) assertThat(lost(node)).isEmpty();
+    }
+
+    /** Members that have failed for long count as left before they are forgotten. */
+    @Test
+    void aPartitionThatHealsWhileItsOtherSideCountsAsLeftIsReported() {
+        start(4);
+        net.partition(0, 0, 1, 1);
+        net.run(72 * HOUR);
+        for (int i = 2; i < 4; i++) {
+            Member left = net.moment(i).self().as(Status.LEFT, 0);
+            Evidence evidence = new Evidence(0, Status.LEFT, 0, "n0", List.of(), List.of(), 0, null, 0, "it failed");
+            net.give(0, new Input.Changed<>(new MemberChanged(Kind.LEFT, left, left.as(Status.FAILED, 0), evidence)));
+        }
+        net.heal();
+        net.run(SECOND);
+        assertThat(lost(0)).containsExactly("unknown");
+    }
+
     /** Its own clock stands still, so that the second time seems to follow at once. */
     @Test
     void aMachineThatSleepsForDaysTwiceLearnsTwiceThatItMayHaveMissedMessages() {
@@ -356,7 +424,7 @@ class TopicNetTest {
         start(3);
         net.run(3 * HOUR);
         Source source = new Source("t", "n0", 1, Guarantee.ORDERED, MINUTE_MILLIS);
-        var answer = new TopicMessage.Payload(source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
+        var answer = new TopicMessage.Payload(source.key(), source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
             net.give(2, new Input.Received<>(net.address(0), answer));
@@ -370,7 +438,7 @@ class TopicNetTest {
     void aMessageThatWaitedWhileTheProcessStoodStillIsAsOldAsThePause() {
         start(3);
         Source source = new Source("t", "n0", 1, Guarantee.REPAIRED, MINUTE_MILLIS);
-        var message = new TopicMessage.Payload(source, 1, 0, 0, false, new byte[3], null);
+        var message = new TopicMessage.Payload(source.key(), source, 1, 0, 0, false, new byte[3], null);
         net.give(2, new Input.Changed<>(new MembershipEvent.Paused(60 * HOUR, 1)));
         net.give(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).isEmpty();
@@ -425,7 +493,7 @@ class TopicNetTest {
         net.run(HOUR);
         assertThat(net.bytes() - before).isZero();
         for (int node = 0; node < 6; node++) {
-            assertThat(net.node(node).sources()).isPositive();
+            assertThat(net.node(node).turn.feeds.size()).isPositive();
             assertThat(net.node(node).nextDeadlineNanos())
                     .as("remembered sources need no timer")
                     .isGreaterThan(net.nowNanos() + HOUR);
@@ -471,7 +539,7 @@ class TopicNetTest {
             small.run(MS);
         }
         small.run(120 * SECOND);
-        assertThat(small.node(3).sources()).isLessThan(topics / 2);
+        assertThat(small.node(3).turn.feeds.size()).isLessThan(topics / 2);
         assertThat(small.events())
                 .hasSize(4 * topics)
                 .allSatisfy(one -> assertThat(one.event()).isInstanceOf(Delivered.class));
@@ -488,7 +556,7 @@ class TopicNetTest {
         long before = net.messages();
         publish(0, "t", Guarantee.REPAIRED, new byte[3]);
         net.run(SECOND / 2);
-        int links = 20 * Topics.RINGS;
+        int links = 20 * RingNeighbors.RINGS;
         assertThat(net.messages() - before)
                 .as("payloads, confirmations and announcements")
                 .isBetween(2 * 19L, 2 * 19L + links - 19);
