@@ -22,7 +22,7 @@ final class Counts {
         all.put("local_health", (long) machine.membership().localHealth());
         Rumors.Counters rumors = machine.rumors().counters();
         all.put("rumors_delivered", rumors.deliveries());
-        all.put("rumor_payloads_out", rumors.payloads());
+        all.put("rumor_payloads_in", rumors.payloads());
         all.put("state_keys", (long) machine.state().store().size());
         machine.sentBytes().forEach((protocol, bytes) -> all.put("sent_bytes_" + protocol, bytes));
         topics(machine.topics().counters(), all);

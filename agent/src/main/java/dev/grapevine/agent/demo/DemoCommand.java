@@ -151,7 +151,7 @@ public final class DemoCommand implements Callable<Integer> {
         printLine(Output.strong("Node 0 starts the gossip..."));
         long datagrams = sum("datagrams_out");
         long bytes = sum("datagram_bytes_out") + sum("stream_bytes_out");
-        long payloads = sum("rumor_payloads_out");
+        long payloads = sum("rumor_payloads_in");
         try (Progress shown = output.progress("informed", count)) {
             synchronized (this) {
                 progress = shown;
@@ -169,7 +169,7 @@ public final class DemoCommand implements Callable<Integer> {
                     kill == 0 ? "All nodes received the gossip!" : "All living nodes received the gossip!"));
         datagrams = sum("datagrams_out") - datagrams;
         bytes = sum("datagram_bytes_out") + sum("stream_bytes_out") - bytes;
-        payloads = sum("rumor_payloads_out") - payloads;
+        payloads = sum("rumor_payloads_in") - payloads;
         await(() -> detected() == kill, DETECTION);
         return result(joinMillis, datagrams, bytes, payloads);
     }
