@@ -268,7 +268,6 @@ final class Protocols {
     }
 
     void slept(long nanos, Surroundings node) {
-        touch(node);
         for (Runner<?, ?> each : all) each.give(new Input.Slept<>(nanos), node);
     }
 
