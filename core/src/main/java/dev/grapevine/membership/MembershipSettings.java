@@ -5,8 +5,7 @@ import java.time.Duration;
 /**
  * Times and limits of membership. Start from a profile and change what must differ.
  *
- * @param probeNanos one member is probed in each such period (SWIM's T'). lan 1 s: Serf's value, 1.58 periods to
- *     detection
+ * @param probeNanos one member is probed in each such period (SWIM's T'). lan 1 s: Serf's value
  * @param minProbeTimeoutNanos shortest wait for a direct answer before other paths are tried too. lan 50 ms
  * @param maxProbeTimeoutNanos longest wait, also while no round trip is known. lan 500 ms: half the period
  * @param indirectProbes relays asked when a direct probe fails (k). 3: at 10 % loss one probe in 130 fails falsely

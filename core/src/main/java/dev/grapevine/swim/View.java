@@ -35,7 +35,7 @@ final class View {
     View(Turn turn, Seeds seeds) {
         this.turn = turn;
         self = new Self(turn, this, seeds);
-        order = new ProbeOrder(turn.table);
+        order = new ProbeOrder(turn.table, turn.self.row);
         neighbors = turn.settings.partial() ? new Neighbors(turn, this, seeds) : null;
     }
 
@@ -52,11 +52,11 @@ final class View {
      */
     @Nullable
     Entry nextToProbe(boolean anybody) {
-        boolean random = anybody || neighbors != null || turn.settings.phiThreshold() == 0;
         long period = turn.epochMillis(turn.nowNanos) * 1_000_000 / turn.settings.probeNanos();
-        int row = random
-                ? order.next(turn.self.row, turn.random)
-                : turn.table.successor(turn.self.row, period % WATCHERS);
+        int row;
+        if (neighbors != null) row = order.inTurn(); // neighbours have no list in common
+        else if (anybody || turn.settings.phiThreshold() == 0) row = order.next(period);
+        else row = turn.table.successor(turn.self.row, period % WATCHERS);
         return row < 0 ? null : turn.table.entry(row);
     }
 
@@ -78,7 +78,7 @@ final class View {
         if (row < 0) {
             if (claim.status() == Status.LEFT || hasDeparted(claim, from)) return false; // not worth a row
             Member joined = claim.as(Status.ALIVE, claim.incarnation());
-            order.add(turn.table.add(joined, turn.learned(from.address(), hops)), turn.random);
+            order.add(turn.table.add(joined, turn.learned(from.address(), hops)));
             version++;
             // No evidence is stored yet: the row can reproduce it.
             Evidence evidence = evidence(joined, claim.name(), from.address(), hops, "it joined");
@@ -99,7 +99,7 @@ final class View {
         }
         replace(entry, claim.as(Status.ALIVE, claim.incarnation()));
         entry.learned = turn.learned(from.address(), hops);
-        order.add(row, turn.random);
+        order.add(row);
         Kind kind = kindOfChange(before, entry.member);
         if (kind != null) {
             String note = before.generation() == claim.generation() ? "its own word" : "it restarted";

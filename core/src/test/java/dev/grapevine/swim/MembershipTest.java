@@ -274,7 +274,7 @@ class MembershipTest {
                 .contains(Kind.FAILED);
     }
 
-    /** Lets time pass while all members but n1 answer. */
+    /** Lets time pass while all members but n1 answer, also as relays. */
     private List<Effect> answered(long nanos) {
         List<Effect> all = new ArrayList<>();
         while (now < nanos) {
@@ -284,6 +284,8 @@ class MembershipTest {
                 if (effect instanceof Effect.Send(Route to, Message.Ping(int sequence, int tag, int digest))
                         && !to.address().equals(address(1)))
                     give(new Input.Received(to, new Message.Ack(sequence, node.digest())));
+                else if (effect instanceof Effect.Send(Route to, Message.PingRequest request))
+                    all.addAll(give(new Input.Received(to, new Message.Nack(request.sequence()))));
         }
         return all;
     }

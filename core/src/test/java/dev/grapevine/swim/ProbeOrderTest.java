@@ -5,114 +5,184 @@ import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Status;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProbeOrderTest {
     private static final int SELF = 0;
+    private static final long TODAY = 1_800_000_000;
 
-    private final MemberTable table = new MemberTable();
-    private final ProbeOrder order = new ProbeOrder(table);
+    /** What one member knows. Its own row is the first. */
+    private static final class Node {
+        final MemberTable table = new MemberTable();
+        final ProbeOrder order;
+        long period = TODAY;
 
-    ProbeOrderTest() {
-        table.add(member(SELF), Members.NOW);
+        Node(int id) {
+            order = new ProbeOrder(table, table.add(member(id), Members.NOW));
+        }
+
+        void meet(int id) {
+            order.add(table.add(member(id), Members.NOW));
+        }
+
+        int nextRow() {
+            return order.next(++period);
+        }
+
+        String next() {
+            return table.member(nextRow()).name();
+        }
     }
 
+    private final Node node = new Node(SELF);
+
     /** Adds members 1 to {@code count}, each in the row of its number. */
-    private void fill(int count, RandomGenerator random) {
-        for (int i = 1; i <= count; i++) order.add(table.add(member(i), Members.NOW), random);
+    private void fill(int count) {
+        for (int i = 1; i <= count; i++) node.meet(i);
     }
 
     private void becomes(int id, Status status, long incarnation) {
-        table.update(table.entry(id), member(id, 1000, incarnation, status));
+        node.table.update(node.table.entry(id), member(id, 1000, incarnation, status));
+    }
+
+    /** Nodes that have met each other in different orders, and have probed between these meetings. */
+    private static List<Node> cluster(int size, RandomGenerator random) {
+        List<Node> nodes = new ArrayList<>();
+        List<Integer> ids = new ArrayList<>(IntStream.range(0, size).boxed().toList());
+        for (int id = 0; id < size; id++) {
+            Node one = new Node(id);
+            Collections.shuffle(ids, random);
+            for (int other : ids) {
+                if (other != id) one.meet(other);
+                if (random.nextInt(10) == 0) one.nextRow();
+            }
+            one.period = TODAY + size;
+            one.nextRow();
+            nodes.add(one);
+        }
+        return nodes;
+    }
+
+    private static int probedInAPeriod(List<Node> nodes) {
+        return (int) nodes.stream().map(Node::next).distinct().count();
     }
 
     @Test
     void aNodeWithoutOthersProbesNobody() {
-        assertThat(order.next(SELF, random(1))).isEqualTo(-1);
-        order.add(SELF, random(1));
-        assertThat(order.next(SELF, random(1))).isEqualTo(-1);
+        assertThat(node.nextRow()).isEqualTo(-1);
+    }
+
+    @ParameterizedTest(name = "{0} members")
+    @ValueSource(ints = {2, 3, 4, 17, 100})
+    void everyMemberIsProbedInEachPeriod(int size) {
+        List<Node> nodes = cluster(size, random(size));
+        for (int i = 0; i < 3 * size; i++) assertThat(probedInAPeriod(nodes)).isEqualTo(size);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
-    @ValueSource(longs = {1, 2, 3, 4, 5})
-    void everyRoundProbesEachMemberOnce(long seed) {
+    @ValueSource(longs = {1, 2, 3})
+    void wrongClocksAreNoWorseThanChance(long seed) {
         RandomGenerator random = random(seed);
+        List<Node> nodes = cluster(100, random);
+        for (Node each : nodes) each.period += random.nextInt(-3_600, 3_600);
+        int probed = 0;
+        for (int i = 0; i < 100; i++) probed += probedInAPeriod(nodes);
+        assertThat(probed).isGreaterThan(6_200); // 1 - 1/e of 10,000, with a deviation of 31
+    }
+
+    @Test
+    void whatProbesCarryReachesAllInLogarithmicTime() {
+        List<Node> nodes = cluster(512, random(1));
+        for (int trial = 0; trial < 10; trial++) {
+            Set<String> told = new HashSet<>(Set.of("n0"));
+            for (int i = 0; i < 16; i++) {
+                Set<String> before = Set.copyOf(told);
+                for (Node each : nodes) {
+                    String target = each.next();
+                    if (before.contains(each.table.member(SELF).name())) told.add(target);
+                }
+            }
+            assertThat(told).hasSize(512);
+        }
+    }
+
+    @ParameterizedTest(name = "{0} periods between probes")
+    @ValueSource(ints = {1, 0, 2, 5, -1})
+    void aNodeGetsToEachMemberWithinTwoRoundsAtAnyPace(int pace) {
         int n = 20;
-        fill(n, random);
+        fill(n);
         int[] last = new int[n + 1];
         int worst = 0;
-        for (int round = 0; round < 200; round++) {
-            Set<Integer> asked = new HashSet<>();
-            for (int i = 0; i < n; i++) {
-                int row = order.next(SELF, random);
-                asked.add(row);
-                int period = round * n + i + 1;
-                worst = Math.max(worst, period - last[row]);
-                last[row] = period;
-            }
-            assertThat(asked).hasSize(n);
+        node.nextRow();
+        for (int probe = 1; probe <= 200 * n; probe++) {
+            int row = node.order.next(node.period + (long) probe * pace);
+            worst = Math.max(worst, probe - last[row]);
+            last[row] = probe;
         }
+        for (int row = 1; row <= n; row++) assertThat(last[row]).isGreaterThan(198 * n);
         // Theory §2.1: at most 2n-1 periods. With this many rounds the worst case comes near that.
-        assertThat(worst).isBetween(n + n / 2, 2 * n - 1);
+        if (pace == 1) assertThat(worst).isBetween(n + n / 2, 2 * n - 1);
+        else assertThat(worst).isEqualTo(n);
+    }
+
+    @Test
+    void inTurnNobodyComesTwiceWhileOthersFail() {
+        fill(20);
+        Set<Integer> asked = new HashSet<>();
+        for (int i = 0; i < 20; i++) {
+            int row = node.order.inTurn();
+            asked.add(row);
+            if (i % 2 == 0) becomes(row, Status.FAILED, 0);
+        }
+        assertThat(asked).hasSize(20);
     }
 
     @Test
     void failedMembersAreSkippedUntilTheyReturn() {
-        RandomGenerator random = random(9);
-        fill(6, random);
+        fill(6);
+        node.nextRow();
         for (int i = 1; i <= 3; i++) becomes(i, Status.FAILED, 0);
         becomes(4, Status.SUSPECT, 0);
         Set<Integer> asked = new HashSet<>();
-        for (int i = 0; i < 30; i++) asked.add(order.next(SELF, random));
+        for (int i = 0; i < 30; i++) asked.add(node.nextRow());
         assertThat(asked).containsExactlyInAnyOrder(4, 5, 6);
         becomes(1, Status.ALIVE, 1);
-        order.add(1, random);
-        order.add(1, random); // the second call changes nothing
+        node.order.add(1);
+        node.order.add(1); // the second call changes nothing
         int hits = 0;
-        for (int i = 0; i < 40; i++) if (order.next(SELF, random) == 1) hits++;
+        for (int i = 0; i < 40; i++) if (node.nextRow() == 1) hits++;
         assertThat(hits).isBetween(9, 11);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aForgottenMemberDoesNotChangeTheOrderOfTheOthers(long seed) {
+    void aForgottenMemberTakesNoOtherWithIt(long seed) {
         RandomGenerator random = random(seed);
-        fill(30, random);
+        fill(30);
         Set<String> left = new HashSet<>();
         for (int i = 1; i <= 30; i++) left.add("n" + i);
         for (int i = 0; i < 25; i++) {
-            for (int asked = random.nextInt(9); asked > 0; asked--) order.next(SELF, random);
-            Entry gone = table.entry(1 + random.nextInt(table.size() - 1));
+            for (int asked = random.nextInt(9); asked > 0; asked--) node.nextRow();
+            Entry gone = node.table.entry(1 + random.nextInt(node.table.size() - 1));
             left.remove(gone.member.name());
-            order.forget(gone.row);
-            table.remove(gone);
+            node.order.forget(gone.row);
+            node.table.remove(gone);
             if (i % 5 == 0) {
-                order.add(table.add(member(100 + i), Members.NOW), random);
+                node.meet(100 + i);
                 left.add("n" + (100 + i));
             }
         }
         Set<String> asked = new HashSet<>();
-        for (int i = 0; i < 2 * left.size(); i++) // the rest of this round, and the next with all members
-        asked.add(table.member(order.next(SELF, random)).name());
+        for (int i = 0; i < 2 * left.size(); i++) asked.add(node.next()); // the rest of this round, and the next
         assertThat(asked).isEqualTo(left);
-    }
-
-    @Test
-    void aNewcomersPlaceInTheRoundIsUniform() {
-        int[] places = new int[8];
-        RandomGenerator random = random(11);
-        for (int i = 1; i <= 8; i++) table.add(member(i), Members.NOW);
-        for (int run = 0; run < 8_000; run++) {
-            ProbeOrder fresh = new ProbeOrder(table);
-            for (int i = 1; i <= 8; i++) fresh.add(i, random);
-            for (int i = 0; i < 8; i++) if (fresh.next(SELF, random) == 8) places[i]++;
-        }
-        // 1000 expected, sd 30: within five of them.
-        for (int hits : places) assertThat(hits).isBetween(850, 1150);
     }
 }

@@ -25,7 +25,7 @@ public final class SwimStudy {
      * @param what      in words
      * @param nodes     in the cluster
      * @param reference SWIM's figure, which assumes that each probe picks any member
-     * @param expected  the figure for an order that is shuffled each round, like ours
+     * @param expected  the figure for an order that all nodes share, like ours
      * @param rounding  tolerance for the rounding of the expected value
      * @param ours      mean over the runs
      * @param sd        of one run
@@ -64,34 +64,38 @@ public final class SwimStudy {
         double[] periods = new double[runs];
         double[] within = new double[runs];
         double[] load = new double[runs];
+        double late = 0;
         int done = 0;
         for (; done < runs && !stop.getAsBoolean(); done++) {
             Trial trial = new Trial(nodes, seed * 1_000_003 + done);
             periods[done] = trial.periods();
             within[done] = periods[done] <= 1 ? 1 : 0;
             load[done] = trial.datagrams;
+            late += unprobed(trial.moments);
         }
         if (done == 0) return List.of();
         int others = nodes - 1;
         double missed = Math.pow(1 - 1.0 / others, others);
-        double mean = 0;
-        for (int m = 0; m <= others; m++) mean += unprobed(m, others);
+        late /= done;
         return List.of(
-                figure("periods to first probe", nodes, 1 / (1 - missed), mean, 0, periods, done),
-                figure("probed within a period", nodes, 1 - missed, 1 - unprobed(1, others), 0, within, done),
+                figure("periods to first probe", nodes, 1 / (1 - missed), 1 + late, 0, periods, done),
+                figure("probed within a period", nodes, 1 - missed, 1 - late, 0, within, done),
                 // The theory gives "2.0": half a unit of its last digit.
                 figure("datagrams in a period", nodes, 2, 2, 0.05, load, done));
     }
 
     /**
-     * The chance that none of {@code others} members probes a given one within {@code m} periods. Each member probes
-     * all others in an order that is shuffled anew each round of {@code L = others} periods. The time between two of
-     * its probes of the same member is the sum of two uniform draws from 0 to L. From a random moment on, the wait is
-     * longer than m with probability 1 − m/L + m³/(6L³).
+     * The chance that nobody probes a given member within a period from a random moment; within two, somebody surely does.
+     * One member probes it in each period of the wall clock. The gap to the next probe exceeds a period by as much as the
+     * next member's moment is later. For evenly spread moments that is a sixth on average; members that joined together
+     * have closer ones.
+     *
+     * @param moments when in a period each member probes, 0 to 1
      */
-    private static double unprobed(int m, int others) {
-        double share = (double) m / others;
-        return Math.pow(1 - share + share * share * share / 6, others);
+    private static double unprobed(double[] moments) {
+        double excess = 0;
+        for (double one : moments) for (double next : moments) excess += Math.max(0, next - one);
+        return excess / moments.length / (moments.length - 1);
     }
 
     private static Figure figure(
@@ -109,6 +113,7 @@ public final class SwimStudy {
         private final Simulation sim;
         private final long periodNanos;
         private final RandomGenerator random;
+        private final double[] moments; // by host
         private double datagrams;
         private @Nullable Address victim;
         private boolean ticking;
@@ -121,6 +126,7 @@ public final class SwimStudy {
             periodNanos = run.scenario().settings.probeNanos();
             sim = run.simulation();
             random = Draws.generator(~seed);
+            moments = new double[nodes];
             sim.observe(this);
         }
 
@@ -157,11 +163,9 @@ public final class SwimStudy {
         @Override
         public void performing(long atNanos, Host host, Effect effect) {
             // In a quiet cluster, a datagram that a tick sends to a member is a probe. Answers follow a datagram.
-            if (probedAtNanos < 0
-                    && victim != null
-                    && ticking
-                    && effect instanceof Effect.SendDatagram send
-                    && send.to().equals(victim)) probedAtNanos = atNanos;
+            if (!ticking || !(effect instanceof Effect.SendDatagram send)) return;
+            if (victim == null) moments[host.index()] = atNanos % periodNanos / (double) periodNanos;
+            else if (probedAtNanos < 0 && send.to().equals(victim)) probedAtNanos = atNanos;
         }
     }
 }

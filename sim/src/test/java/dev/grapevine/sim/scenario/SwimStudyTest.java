@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class SwimStudyTest {
     @Test
-    void realNodesProbeACrashedMemberAfterSwimsPeriodsAndSendAPingAndAnAckEach() {
+    void realNodesProbeACrashedMemberWithinTwoPeriodsAndSendAPingAndAnAckEach() {
         List<SwimStudy.Figure> figures = SwimStudy.run(10, 200, 5, () -> false);
         assertThat(figures).hasSize(3).allMatch(figure -> figure.deviation() <= 4);
         assertThat(figures.getFirst().reference()).isCloseTo(1.5301, within(0.00005)); // theory, finite n
-        assertThat(figures.getFirst().sd()).isBetween(0.5, 1.2);
+        assertThat(figures.getFirst().sd()).isBetween(0.3, 0.45);
     }
 
     @Test
