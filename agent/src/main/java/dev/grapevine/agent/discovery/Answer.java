@@ -15,7 +15,7 @@ record Answer(int status, String type, byte[] body, Map<String, String> headers)
     static final Answer EMPTY = new Answer(200, "text/plain", new byte[0], Map.of());
 
     static Answer json(Object value) {
-        return new Answer(200, "application/json", Json.MAPPER.writeValueAsBytes(value), Map.of());
+        return new Answer(200, "application/json", Json.write(value), Map.of());
     }
 
     static Answer text(int status, String text) {

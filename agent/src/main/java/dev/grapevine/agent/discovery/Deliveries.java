@@ -53,8 +53,8 @@ final class Deliveries {
     }
 
     private void answer(Call call) {
-        Arrival arrival = arrival(Json.MAPPER.readValue(call.bytes(), Wanted.class));
-        if (arrival != null) call.answer(Json.MAPPER.writeValueAsBytes(arrival));
+        Arrival arrival = arrival(Json.read(call.bytes(), Wanted.class));
+        if (arrival != null) call.answer(Json.write(arrival));
     }
 
     private @Nullable Arrival arrival(Wanted wanted) {
@@ -81,10 +81,10 @@ final class Deliveries {
 
     /** Which agent had a message of this node when, and from which member; the earliest first. */
     List<Map<String, Object>> of(String topic, long sequence, long publishedNanos) {
-        byte[] question = Json.MAPPER.writeValueAsBytes(new Wanted(topic, node.name(), sequence));
+        byte[] question = Json.write(new Wanted(topic, node.name(), sequence));
         List<Map<String, Object>> found = Agents.ask(node, HANDLER, question, (answer, askedNanos) -> {
             if (answer.bytes().length == 0) return null; // it was too long ago
-            Arrival arrival = Json.MAPPER.readValue(answer.bytes(), Arrival.class);
+            Arrival arrival = Json.read(answer.bytes(), Arrival.class);
             return object(
                     "member",
                     answer.member(),

@@ -78,7 +78,7 @@ final class Events implements HttpApi.Part {
 
     private void heard(byte[] bytes) {
         if (bytes.length > 2 * MOST_BYTES) return;
-        Fired event = Json.MAPPER.readValue(bytes, Fired.class);
+        Fired event = Json.read(bytes, Fired.class);
         Map<String, Object> shown;
         synchronized (fired) {
             shown = object(
@@ -108,7 +108,7 @@ final class Events implements HttpApi.Part {
     }
 
     private void publish(String kind, Map<String, Object> event) {
-        String text = "event: " + kind + "\ndata: " + Json.MAPPER.writeValueAsString(event) + "\n";
+        String text = "event: " + kind + "\ndata: " + new String(Json.write(event), StandardCharsets.UTF_8) + "\n";
         synchronized (recent) {
             long id = recent.isEmpty()
                     ? System.currentTimeMillis()
@@ -168,7 +168,7 @@ final class Events implements HttpApi.Part {
                         UUID.randomUUID().toString(),
                         request.rest(3),
                         Base64.getEncoder().encodeToString(payload));
-                topic.publish(Json.MAPPER.writeValueAsBytes(event)).get(10, TimeUnit.SECONDS);
+                topic.publish(Json.write(event)).get(10, TimeUnit.SECONDS);
                 return Answer.json(object(
                         "ID", event.id(), "Name", event.name(), "Payload", event.payload(), "Version", 1, "LTime", 0));
             }

@@ -1,44 +1,90 @@
 package dev.grapevine.agent.discovery;
 
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DatabindException;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.MapperFeature;
-import tools.jackson.databind.exc.UnrecognizedPropertyException;
-import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
-/** Reads and writes the bodies of the HTTP API. */
+/**
+ * Reads and writes the JSON of an agent, with Jackson's parser and generator. It does without Jackson's mapper, whose
+ * classes would take a tenth of the agent's memory.
+ */
 final class Json {
-    /** Clients spell the names of fields in different cases: {@code ID}, {@code Id}, {@code id}. */
-    static final JsonMapper MAPPER = JsonMapper.builder()
-            .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
-            .build();
-
-    /** The same, but refuses unknown fields, which in a file are typing errors. */
-    static final JsonMapper STRICT = MAPPER.rebuild()
-            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .build();
+    private static final JsonFactory FACTORY = new JsonFactory();
 
     private Json() {}
 
-    /** What is wrong with a text, for its author. */
-    static String problem(JacksonException wrong) {
-        if (wrong instanceof UnrecognizedPropertyException unknown)
-            return "there is no field '" + unknown.getPropertyName() + "'";
-        if (!(wrong instanceof DatabindException))
-            return "this is no JSON: " + wrong.getOriginalMessage().replaceFirst(" \\(start marker.*", "");
-        String field = wrong.getPath().stream()
-                .map(JacksonException.Reference::getPropertyName)
-                .filter(Objects::nonNull)
-                .collect(Collectors.joining("."));
-        return field.isEmpty() ? "this is no JSON object" : "the field " + field + " has a wrong value";
+    /** Writes maps, collections, records, texts, enums, numbers, booleans and null. */
+    static byte[] write(@Nullable Object value) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
+            write(value, out);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void write(@Nullable Object value, JsonGenerator out) {
+        if (value == null) out.writeNull();
+        else if (value instanceof String text) out.writeString(text);
+        else if (value instanceof Enum<?> constant) out.writeString(constant.name());
+        else if (value instanceof Boolean flag) out.writeBoolean(flag);
+        else if (value instanceof Double number) out.writeNumber(number);
+        else if (value instanceof Number number) out.writeNumber(number.toString());
+        else if (value instanceof Record record) write(Records.fields(record), out);
+        else if (value instanceof Collection<?> all) {
+            out.writeStartArray();
+            for (Object each : all) write(each, out);
+            out.writeEndArray();
+        } else if (value instanceof Map<?, ?> fields) {
+            out.writeStartObject();
+            for (Map.Entry<?, ?> each : fields.entrySet())
+                write(each.getValue(), out.writeName(each.getKey().toString()));
+            out.writeEndObject();
+        } else throw new IllegalArgumentException("JSON has no form for a " + value.getClass());
+    }
+
+    /**
+     * Reads a record, an array of records, or a {@code Map} of texts. Skips unknown fields.
+     *
+     * @throws IllegalArgumentException with a sentence for the author of the text
+     */
+    static <T> T read(byte[] bytes, Class<T> type) {
+        try (JsonParser in = FACTORY.createParser(ObjectReadContext.empty(), bytes)) {
+            Object value = in.nextToken() == null ? null : value(in);
+            if (in.nextToken() != null) throw new IllegalArgumentException("this is more than one JSON value");
+            return Records.LENIENT.from(value, type);
+        } catch (JacksonException wrong) {
+            throw new IllegalArgumentException(
+                    "this is no JSON: " + wrong.getOriginalMessage().replaceFirst(" \\(start marker.*", ""), wrong);
+        }
+    }
+
+    /** Maps, lists and texts. The parser bounds their depth. */
+    private static @Nullable Object value(JsonParser in) {
+        if (in.hasToken(JsonToken.START_OBJECT)) {
+            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+            for (String name; (name = in.nextName()) != null; ) {
+                in.nextToken();
+                fields.put(name, value(in));
+            }
+            return fields;
+        }
+        if (in.hasToken(JsonToken.START_ARRAY)) {
+            List<@Nullable Object> all = new ArrayList<>();
+            while (in.nextToken() != JsonToken.END_ARRAY) all.add(value(in));
+            return all;
+        }
+        return in.hasToken(JsonToken.VALUE_NULL) ? null : in.getString();
     }
 
     /** An object from its names and values, in this order. Values may be null. */

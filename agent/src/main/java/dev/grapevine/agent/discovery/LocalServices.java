@@ -28,7 +28,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import tools.jackson.core.JacksonException;
 
 /**
  * The services of this host. Runs their checks, tells all members when a result changes, and remembers the services for
@@ -88,7 +87,7 @@ final class LocalServices implements AutoCloseable {
     private final ThreadPoolExecutor runners = new ThreadPoolExecutor(
             MOST_RUNS,
             MOST_RUNS,
-            5,
+            1,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             Thread.ofPlatform().daemon().name("check-", 0).factory());
@@ -111,15 +110,15 @@ final class LocalServices implements AutoCloseable {
         Duration age = Duration.between(Files.getLastModifiedTime(from).toInstant(), Instant.now());
         Saved[] saved;
         try {
-            saved = Json.MAPPER.readValue(Files.readAllBytes(from), Saved[].class);
-        } catch (JacksonException damaged) {
+            saved = Json.read(Files.readAllBytes(from), Saved[].class);
+        } catch (IllegalArgumentException damaged) {
             Path aside = from.resolveSibling("services.damaged");
             Files.move(from, aside, StandardCopyOption.REPLACE_EXISTING);
             LOG.warn(
                     "{} is damaged and now called {}: its services have to register again: {}",
                     from,
                     aside,
-                    damaged.getOriginalMessage());
+                    damaged.getMessage());
             return;
         }
         for (Saved each : saved)
@@ -322,7 +321,7 @@ final class LocalServices implements AutoCloseable {
         try {
             Path fresh = Files.createTempFile(file.getParent(), "services", ".new"); // for this user's eyes only
             try {
-                byte[] saved = Json.MAPPER.writeValueAsBytes(all.values().stream()
+                byte[] saved = Json.write(all.values().stream()
                         .filter(local -> local.kept)
                         .map(Local::saved)
                         .toList());

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.type.TypeReference;
 
 /** What only this library knows: members with their evidence, topics and queries. */
 final class NodeApi implements HttpApi.Part {
@@ -27,13 +26,12 @@ final class NodeApi implements HttpApi.Part {
     private final Deliveries deliveries;
 
     private static final String VIEW = "grapevine/view"; // the members that an agent doubts
-    private static final TypeReference<Map<String, String>> DOUBTS = new TypeReference<>() {};
 
     NodeApi(Catalog catalog) {
         this.catalog = catalog;
         this.node = catalog.node;
         this.deliveries = new Deliveries(node);
-        node.onCall(VIEW, call -> call.answer(Json.MAPPER.writeValueAsBytes(doubts())));
+        node.onCall(VIEW, call -> call.answer(Json.write(doubts())));
     }
 
     @Override
@@ -142,16 +140,16 @@ final class NodeApi implements HttpApi.Part {
         return doubts;
     }
 
-    private record View(String member, Map<String, String> doubts) {}
+    private record View(String member, Map<?, ?> doubts) {}
 
     /** What the agents believe. Those that agree share an entry. */
     private List<Map<String, Object>> views() {
-        Map<Map<String, String>, List<String>> views = new LinkedHashMap<>();
+        Map<Map<?, ?>, List<String>> views = new LinkedHashMap<>();
         for (View each : Agents.ask(
                 node,
                 VIEW,
                 new byte[0],
-                (answer, at) -> new View(answer.member(), Json.MAPPER.readValue(answer.bytes(), DOUBTS))))
+                (answer, at) -> new View(answer.member(), Json.read(answer.bytes(), Map.class))))
             views.computeIfAbsent(each.doubts(), none -> new ArrayList<>()).add(each.member());
         return views.entrySet().stream()
                 .map(each -> object("members", each.getValue(), "doubts", each.getKey()))

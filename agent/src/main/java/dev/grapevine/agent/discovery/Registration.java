@@ -1,6 +1,5 @@
 package dev.grapevine.agent.discovery;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Service;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,30 +29,27 @@ record Registration(
 
     /** A health check to run: exactly one of {@code http}, {@code tcp}, {@code args} and {@code ttl} is set. */
     record CheckSpec(
-            @JsonAlias("check_id") @Nullable String checkId,
+            @Nullable String checkId,
             @Nullable String id,
             @Nullable String name,
-            @JsonAlias("service_id") @Nullable String serviceId,
+            @Nullable String serviceId,
             @Nullable String status,
             @Nullable String notes,
             @Nullable String http,
             @Nullable String method,
             @Nullable Map<String, List<String>> header,
             @Nullable String body,
-            @JsonAlias("tls_skip_verify") @Nullable Boolean tlsSkipVerify,
+            @Nullable Boolean tlsSkipVerify,
             @Nullable String tcp,
             @Nullable List<String> args,
             @Nullable String script,
             @Nullable String ttl,
             @Nullable String interval,
             @Nullable String timeout,
-            @JsonAlias("success_before_passing") @Nullable Integer successBeforePassing,
-            @JsonAlias("failures_before_warning") @Nullable Integer failuresBeforeWarning,
-            @JsonAlias("failures_before_critical") @Nullable Integer failuresBeforeCritical,
-
-            @JsonAlias("deregister_critical_service_after") @Nullable
-            String deregisterCriticalServiceAfter,
-
+            @Nullable Integer successBeforePassing,
+            @Nullable Integer failuresBeforeWarning,
+            @Nullable Integer failuresBeforeCritical,
+            @Nullable String deregisterCriticalServiceAfter,
             @Nullable String grpc,
             @Nullable String udp,
             @Nullable String h2ping,

@@ -103,11 +103,9 @@ final class Request {
     /** Reads the body as JSON, whatever its type is called. */
     <T> T json(Class<T> type) throws IOException {
         try {
-            T value = Json.MAPPER.readValue(body(), type);
-            if (value == null) throw new Refusal(400, "the body is null");
-            return value;
-        } catch (tools.jackson.core.JacksonException malformed) {
-            throw new Refusal(400, "the body cannot be read: " + Json.problem(malformed));
+            return Json.read(body(), type);
+        } catch (IllegalArgumentException malformed) {
+            throw new Refusal(400, "the body cannot be read: " + malformed.getMessage());
         }
     }
 }

@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 
 /**
  * The settings of the agent. An option of the command line counts before a variable such as {@code
@@ -157,10 +156,10 @@ final class Settings {
     List<Registration> services() {
         try {
             return config.getList("services").stream()
-                    .map(each -> Json.STRICT.convertValue(each.unwrapped(), Registration.class))
+                    .map(each -> Records.STRICT.from(each.unwrapped(), Registration.class))
                     .toList();
-        } catch (JacksonException wrong) {
-            throw new IllegalArgumentException("services: " + Json.problem(wrong), wrong);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException("services: " + wrong.getMessage(), wrong);
         }
     }
 

@@ -58,6 +58,7 @@ import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.TXTRecord;
 import org.xbill.DNS.Type;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Three agents on one computer, asked as programs ask them. */
 @Timeout(120)
@@ -604,12 +605,13 @@ class AgentTest {
         start("b", Map.of());
         start("c", Map.of());
         a.node().awaitMembers(3, Duration.ofSeconds(60));
-        JsonNode done = Json.MAPPER.readTree(http.send(
-                        request(a, "/v1/topics/news?delivery")
-                                .POST(BodyPublishers.ofString("hello"))
-                                .build(),
-                        BodyHandlers.ofString())
-                .body());
+        JsonNode done = JsonMapper.shared()
+                .readTree(http.send(
+                                request(a, "/v1/topics/news?delivery")
+                                        .POST(BodyPublishers.ofString("hello"))
+                                        .build(),
+                                BodyHandlers.ofString())
+                        .body());
         List<String> had = new ArrayList<>();
         for (JsonNode each : done.path("way")) {
             if (had.isEmpty()) assertThat(each.path("from").isNull()).isTrue();

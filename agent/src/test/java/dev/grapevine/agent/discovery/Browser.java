@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A real browser without a window, led by the DevTools protocol. Skips the test if there is none. */
 final class Browser implements AutoCloseable {
@@ -68,7 +69,7 @@ final class Browser implements AutoCloseable {
         public CompletionStage<?> onText(WebSocket from, CharSequence data, boolean last) {
             part.append(data);
             if (last) {
-                JsonNode message = Json.MAPPER.readTree(part.toString());
+                JsonNode message = JsonMapper.shared().readTree(part.toString());
                 part.setLength(0);
                 if (message.path("id").asInt(-1) == asked) answer.complete(message);
             }
@@ -81,7 +82,7 @@ final class Browser implements AutoCloseable {
         answer = new CompletableFuture<>();
         Map<String, Object> message = Json.object("id", ++asked, "method", method, "params", parameters);
         if (!session.isEmpty()) message.put("sessionId", session);
-        socket.sendText(Json.MAPPER.writeValueAsString(message), true);
+        socket.sendText(JsonMapper.shared().writeValueAsString(message), true);
         return answer.get(60, TimeUnit.SECONDS).path("result");
     }
 
