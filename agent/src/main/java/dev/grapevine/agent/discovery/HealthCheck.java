@@ -9,12 +9,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,28 +24,11 @@ import org.jspecify.annotations.Nullable;
  * Only its caller's thread uses it.
  */
 final class HealthCheck {
-    private static final int MOST_OUTPUT = 200; // characters that all members receive
+    static final int MOST_OUTPUT = 200; // characters that all members receive
     private static final long NEW_WORDS_NANOS = 60_000_000_000L; // between reports that differ in their words only
 
     /** The outcome of one run. */
     record Result(Health health, String output) {}
-
-    // Both are created with the first check that needs them, since a client costs threads and memory.
-
-    private static final class Http {
-        static final HttpClient CLIENT = client().build();
-    }
-
-    private static final class UnverifiedHttp {
-        static final HttpClient CLIENT =
-                client().sslContext(TrustEverybody.context()).build();
-    }
-
-    private static HttpClient.Builder client() {
-        return HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1) // some servers refuse an offer of HTTP/2
-                .followRedirects(HttpClient.Redirect.NORMAL);
-    }
 
     final String id;
     final CheckSpec spec;
@@ -179,35 +156,11 @@ final class HealthCheck {
     Result run() throws InterruptedException {
         try {
             Duration timeout = spec.limit();
-            if (CheckSpec.isSet(spec.http())) return http(timeout);
+            if (CheckSpec.isSet(spec.http())) return new HttpCheck(spec).run();
             if (CheckSpec.isSet(spec.tcp())) return tcp(String.valueOf(spec.tcp()), timeout);
             return script(spec.command(), timeout);
         } catch (IOException | IllegalArgumentException failed) {
             return new Result(Health.CRITICAL, failed.toString());
-        }
-    }
-
-    private Result http(Duration timeout) throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(String.valueOf(spec.http())))
-                .timeout(timeout)
-                .header("User-Agent", "Grapevine Health Check")
-                .method(
-                        CheckSpec.isSet(spec.method()) ? String.valueOf(spec.method()) : "GET",
-                        spec.body() == null ? BodyPublishers.noBody() : BodyPublishers.ofString(spec.body()));
-        if (spec.header() != null)
-            spec.header()
-                    .forEach((header, values) -> Json.orEmpty(values).forEach(value -> request.header(header, value)));
-        HttpClient client = Boolean.TRUE.equals(spec.tlsSkipVerify()) ? UnverifiedHttp.CLIENT : Http.CLIENT;
-        HttpResponse<InputStream> response = client.send(request.build(), BodyHandlers.ofInputStream());
-        try (var body = response.body()) {
-            // The client's timeout ends with the head of the answer.
-            CompletableFuture.delayedExecutor(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .execute(() -> close(body));
-            String text = "HTTP " + response.statusCode() + " "
-                    + new String(body.readNBytes(MOST_OUTPUT), StandardCharsets.UTF_8).strip();
-            int code = response.statusCode();
-            return new Result(
-                    code / 100 == 2 ? Health.PASSING : code == 429 ? Health.WARNING : Health.CRITICAL, text.strip());
         }
     }
 
@@ -219,14 +172,6 @@ final class HealthCheck {
             socket.connect(new InetSocketAddress(host, Integer.parseInt(address.substring(colon + 1))), (int)
                     timeout.toMillis());
             return new Result(Health.PASSING, "connected to " + address);
-        }
-    }
-
-    private static void close(InputStream body) {
-        try {
-            body.close();
-        } catch (IOException alreadyBroken) {
-            // This is the end in any case.
         }
     }
 

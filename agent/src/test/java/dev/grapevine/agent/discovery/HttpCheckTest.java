@@ -1,0 +1,79 @@
+package dev.grapevine.agent.discovery;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.grapevine.Service.Health;
+import dev.grapevine.agent.discovery.HealthCheck.Result;
+import dev.grapevine.agent.discovery.Registration.CheckSpec;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HttpCheckTest {
+    private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+
+    HttpCheckTest() throws IOException {
+        server.createContext("/", HttpCheckTest::echo);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    /** The path is the status of the answer, and the query its location. */
+    private static void echo(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String text = exchange.getRequestMethod() + " "
+                    + exchange.getRequestHeaders().getFirst("Secret") + " "
+                    + new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            String location = exchange.getRequestURI().getQuery();
+            if (location != null) exchange.getResponseHeaders().set("Location", location);
+            exchange.sendResponseHeaders(
+                    Integer.parseInt(exchange.getRequestURI().getPath().substring(1)), 0);
+            exchange.getResponseBody().write(text.getBytes(UTF_8));
+        }
+    }
+
+    private Result run(String method, String path) throws Exception {
+        Map<String, Object> fields = new HashMap<>(Map.of("Method", method, "Body", "b", "Timeout", "1m"));
+        fields.put("Header", Map.of("Secret", List.of("s")));
+        fields.put(
+                "HTTP",
+                ("http://127.0.0.1:PORT" + path)
+                        .replace("PORT", "" + server.getAddress().getPort()));
+        return new HttpCheck(Records.STRICT.from(fields, CheckSpec.class)).run();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            GET,  /200,                            PASSING,  HTTP 200 GET s
+            PUT,  /429,                            WARNING,  HTTP 429 PUT s b
+            POST, /503,                            CRITICAL, HTTP 503 POST s b
+            POST, /302?/200,                       PASSING,  HTTP 200 GET s
+            POST, /307?/200,                       PASSING,  HTTP 200 POST s b
+            GET,  /302?http://localhost:PORT/200,  PASSING,  HTTP 200 GET null
+            GET,  /302?/302?/302?/302?/302?/302?/, CRITICAL, HTTP 302 GET s
+            """)
+    void theLastAnswerDecides(String method, String path, Health health, String output) throws Exception {
+        assertThat(run(method, path)).isEqualTo(new Result(health, output));
+    }
+
+    @Test
+    void aRedirectLeadsToNoFile() {
+        assertThatIOException()
+                .isThrownBy(() -> run("GET", "/302?file://localhost/etc/passwd"))
+                .withMessageContaining("is no address");
+    }
+}
