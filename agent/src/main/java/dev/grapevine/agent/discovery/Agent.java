@@ -10,7 +10,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,12 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A member for everything on its host: a node, the services of the host, and the ports by which programs ask. */
 final class Agent implements AutoCloseable {
-    /** An agent probes twice as often as the profile lan, since DNS leaves out suspect hosts at once. */
-    static final Duration PROBE = Duration.ofMillis(500);
-
-    /** It waits twice as long for a suspect's answer, so that a host which pauses for a second is not declared failed. */
-    static final Duration SUSPICION = Duration.ofMillis(800);
-
     private final Grapevine node;
     private final List<AutoCloseable> parts = new ArrayList<>(); // closed in this order
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -73,9 +66,7 @@ final class Agent implements AutoCloseable {
                 .cluster(settings.text("cluster"))
                 .bind(settings.text("bind"))
                 .seeds(settings.list("join").toArray(String[]::new))
-                .tags(settings.tags())
-                .probe(PROBE)
-                .suspicion(SUSPICION);
+                .tags(settings.tags());
         if (!settings.text("advertise").isEmpty()) builder.advertise(settings.text("advertise"));
         if (!settings.text("key").isEmpty()) builder.key(settings.text("key"));
         if (settings.flag("in-clear")) builder.inClearOnTheNetwork();
