@@ -4,7 +4,6 @@ import dev.grapevine.agent.ExitCode;
 import dev.grapevine.agent.report.Keys;
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.report.Page;
-import dev.grapevine.agent.serf.Signals;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -20,20 +19,6 @@ import picocli.CommandLine.ParseResult;
 /** {@code grapevine agent}. It is described without annotations, since reading them took a third of its start. */
 public final class AgentCommand implements Callable<Integer> {
     public static final String NAME = "agent";
-
-    private static final Map<String, String> SETTINGS = Map.of(
-            "--name",
-            "name",
-            "--cluster",
-            "cluster",
-            "--bind",
-            "bind",
-            "--join",
-            "join",
-            "--http",
-            "http.address",
-            "--dns",
-            "dns.address");
 
     private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
 
@@ -95,7 +80,7 @@ public final class AgentCommand implements Callable<Integer> {
         ParseResult given = spec.commandLine().getParseResult();
         Output output = new Output(given);
         Map<String, Object> options = new HashMap<>();
-        SETTINGS.forEach((option, setting) -> {
+        AgentProcess.SETTINGS.forEach((option, setting) -> {
             if (given.hasMatchedOption(option)) options.put(setting, given.matchedOptionValue(option, ""));
         });
         String keyFile = given.matchedOptionValue("--key-file", null);
@@ -116,22 +101,7 @@ public final class AgentCommand implements Callable<Integer> {
             return output.show(all, page.table("Settings", List.of("name", "value", "from"), rows), true);
         }
         Agent agent = output.checked(() -> Agent.start(settings));
-        Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
-        Signals.on("HUP", () -> reload(agent, settings, sources, output));
-        output.printLine(agent.describe());
-        agent.awaitEnd();
+        AgentProcess.serve(agent, settings, sources, output::printLine, output::complain);
         return ExitCode.DONE;
-    }
-
-    private static void reload(Agent agent, Settings started, Supplier<Settings> sources, Output output) {
-        try {
-            Settings settings = sources.get();
-            agent.reload(settings);
-            List<String> later = settings.changedSince(started);
-            output.printLine("read the settings again"
-                    + (later.isEmpty() ? "" : "; restart the agent to change " + String.join(", ", later)));
-        } catch (RuntimeException wrong) {
-            output.complain("grapevine agent: the old settings stay: " + wrong.getMessage());
-        }
     }
 }
