@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NamesTest {
     private static final int NODES = 5;
 
-    private final Simulation sim = Simulation.of(11);
+    private final Simulation sim = Simulation.of(2);
 
     private static MachineFactory named(String name) {
         return start -> machine(name, start, start.address());
