@@ -392,10 +392,7 @@ public final class Loop implements AutoCloseable {
         Thread.interrupted(); // the application may know this thread, and the selector would not sleep
         turn.unlock();
         try {
-            if (polls) {
-                Thread.yield();
-                polling.yielded(enteredNanos, nowNanos());
-            }
+            if (polls) yieldProcessor();
             if (waitMillis == 0) selector.selectNow(this::onReady);
             else if (waitMillis < 0) selector.select(this::onReady);
             else selector.select(this::onReady, waitMillis);
@@ -406,6 +403,12 @@ public final class Loop implements AutoCloseable {
         if (!ready.isEmpty() || !inbox.isEmpty()) polling.found();
         countLost();
         reportClosed();
+    }
+
+    @SuppressWarnings("ThreadPriorityCheck") // only speed depends on it
+    private void yieldProcessor() {
+        Thread.yield();
+        polling.yielded(enteredNanos, nowNanos());
     }
 
     private void reportClosed() {

@@ -22,17 +22,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** A member for everything on its host: a node, the services of the host, and the ports by which programs ask. */
 final class Agent implements AutoCloseable {
-    /** An agent probes twice as often as the profile lan, since DNS leaves out suspect hosts at once. */
-    static final Duration PROBE = Duration.ofMillis(500);
-
-    /** It waits twice as long for a suspect's answer, so that a host which pauses for a second is not declared failed. */
-    static final Duration SUSPICION = Duration.ofMillis(800);
-
     private final Grapevine node;
     private final List<AutoCloseable> parts = new ArrayList<>(); // closed in this order
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -76,9 +71,7 @@ final class Agent implements AutoCloseable {
                 .cluster(settings.text("cluster"))
                 .bind(settings.text("bind"))
                 .seeds(settings.list("join").toArray(String[]::new))
-                .tags(settings.tags())
-                .probe(PROBE)
-                .suspicion(SUSPICION);
+                .tags(settings.tags());
         if (!settings.text("advertise").isEmpty()) builder.advertise(settings.text("advertise"));
         if (!settings.text("key").isEmpty()) builder.key(settings.text("key"));
         if (settings.flag("in-clear")) builder.inClearOnTheNetwork();
@@ -217,8 +210,9 @@ final class Agent implements AutoCloseable {
         return dnsPort;
     }
 
-    void awaitEnd() throws InterruptedException {
-        ended.await();
+    /** Returns whether the agent has ended within that time. */
+    boolean awaitEnd(Duration time) throws InterruptedException {
+        return ended.await(time.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -76,7 +76,7 @@ final class Events implements HttpApi.Part {
 
     private void heard(byte[] bytes) {
         if (bytes.length > 2 * MOST_BYTES) return;
-        Fired event = Json.MAPPER.readValue(bytes, Fired.class);
+        Fired event = Json.read(bytes, Fired.class);
         Map<String, Object> shown;
         synchronized (fired) {
             shown = object(
@@ -124,7 +124,7 @@ final class Events implements HttpApi.Part {
                         UUID.randomUUID().toString(),
                         request.rest(3),
                         Base64.getEncoder().encodeToString(payload));
-                topic.publish(Json.MAPPER.writeValueAsBytes(event)).get(10, TimeUnit.SECONDS);
+                topic.publish(Json.write(event)).get(10, TimeUnit.SECONDS);
                 return Answer.json(object(
                         "ID", event.id(), "Name", event.name(), "Payload", event.payload(), "Version", 1, "LTime", 0));
             }

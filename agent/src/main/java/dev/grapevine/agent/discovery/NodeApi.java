@@ -24,7 +24,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.type.TypeReference;
 
 /** What only this library knows: members with their evidence, topics and queries. */
 final class NodeApi implements HttpApi.Part {
@@ -39,7 +38,7 @@ final class NodeApi implements HttpApi.Part {
         this.catalog = catalog;
         this.node = catalog.node;
         this.deliveries = new Deliveries(node);
-        node.onCall(VIEW, call -> call.answer(Json.MAPPER.writeValueAsBytes(doubts())));
+        node.onCall(VIEW, call -> call.answer(Json.write(doubts())));
     }
 
     @Override
@@ -154,12 +153,11 @@ final class NodeApi implements HttpApi.Part {
 
     /** What the agents believe. */
     private List<View> views() {
-        TypeReference<Map<String, String>> doubts = new TypeReference<>() {};
         return View.merged(Agents.ask(
                 node,
                 VIEW,
                 new byte[0],
-                (answer, at) -> View.of(answer.member(), Json.MAPPER.readValue(answer.bytes(), doubts))));
+                (answer, at) -> View.of(answer.member(), Json.readTexts(answer.bytes()))));
     }
 
     private Answer why(String name) {

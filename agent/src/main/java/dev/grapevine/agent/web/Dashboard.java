@@ -53,7 +53,7 @@ public final class Dashboard implements HttpApi.Part {
                                 ? "<style>" + text(tag.group(1)) + "</style>"
                                 : tag.group(2) + ">" + text(tag.group(3)) + "</script>"));
         // Members choose their names and tags, and none of these may end the element.
-        String data = Json.MAPPER.writeValueAsString(answers).replace("<", "\\u003c");
+        String data = Json.text(answers).replace("<", "\\u003c");
         return page.replace("</main>", "</main>\n<script id=\"saved\" type=\"application/json\">" + data + "</script>");
     }
 

@@ -19,7 +19,7 @@ public final class EventStream {
 
     private record Entry(long id, String type, Happened event) {
         String text() {
-            return "id: " + id + "\nevent: " + type + "\ndata: " + Json.MAPPER.writeValueAsString(event) + "\n\n";
+            return "id: " + id + "\nevent: " + type + "\ndata: " + Json.text(event) + "\n\n";
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.agent.Main;
 import dev.grapevine.agent.tap.RunningTap;
 import dev.grapevine.agent.web.Json;
+import tools.jackson.databind.json.JsonMapper;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ class TapTest {
         try (RunningTap tap = new RunningTap("serf", lab.ip(1), "--key-file", key.toString())) {
             // A ping that a busy computer answers late is repeated after half a minute.
             while (tap.await("/v1/members", "second").contains("\"rttMillis\":null")) Thread.sleep(100);
-            JsonNode members = Json.MAPPER.readTree(tap.await("/v1/members", "second"));
+            JsonNode members = JsonMapper.shared().readTree(tap.await("/v1/members", "second"));
             assertThat(members.findValues("rttMillis"))
                     .extracting(each -> each.asDouble() > 0)
                     .containsExactly(false, true);
