@@ -167,11 +167,13 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
         return tags;
     }
 
-    /** Makes all nodes forget this one, and only then stops, so that nobody ever sees it silent. */
+    /**
+     * Makes all nodes forget this one, and only then stops, so that nobody ever sees it silent. Each connection carries the
+     * password. So it goes only to nodes that the cluster lists, since anybody can make the observer meet others.
+     */
     private synchronized void leave() {
         if (isGone) return;
         isGone = true;
-        for (RedisMember each : node.members()) names.putIfAbsent(each.id(), each.name());
         for (String each : List.copyOf(names.values()))
             try {
                 // Nodes may know this one although it does not know them yet, or have another address by now.
@@ -181,6 +183,9 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
             } catch (JedisException | IllegalArgumentException | IndexOutOfBoundsException gone) {
                 // the next one may answer
             }
+        for (RedisMember each : node.members())
+            if (!each.id().equals(node.id()) && !names.containsKey(each.id()))
+                complain(each.name(), "the cluster does not list it, so it was not asked");
         names.remove(node.id());
         names.entrySet().removeIf(each -> each.getKey().equals(each.getValue())); // nobody can reach these
         Set<String> done = forget(names.values());
@@ -196,12 +201,15 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
                 threads.execute(() -> {
                     String refusal = clients.forget(HostAndPort.from(each), node.id());
                     if (refusal.isEmpty()) done.add(each);
-                    else
-                        complaints.accept(each + " has not forgotten this program (" + refusal
-                                + "): give it CLUSTER FORGET " + node.id());
+                    else complain(each, refusal);
                 });
         }
         return done;
+    }
+
+    private void complain(String name, String reason) {
+        complaints.accept(
+                name + " has not forgotten this program (" + reason + "): give it CLUSTER FORGET " + node.id());
     }
 
     @Override

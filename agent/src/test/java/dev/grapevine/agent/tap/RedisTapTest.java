@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AutoClose;
@@ -188,6 +189,25 @@ class RedisTapTest {
 
         Line lost = new Line("id", ":0", 0, List.of("master", "noaddr"), "-", 1, List.of());
         assertThat(RedisTap.names(at, List.of(lost))).containsExactly(Map.entry("id", "id"));
+    }
+
+    @Test
+    void anObserverNeverLogsInAtANodeThatTheClusterDoesNotList() throws Exception {
+        Jedis member = lab.start();
+        Jedis stranger = lab.start();
+        List<String> complaints = new CopyOnWriteArrayList<>();
+        String name = RedisLab.at(stranger).toString();
+        try (RedisInsider insider = new RedisInsider(tap, RedisLab.at(member), Address.loopback(0), complaints::add)) {
+            try (Jedis observer = new Jedis(insider.clientPort())) {
+                observer.clusterMeet("127.0.0.1", RedisLab.at(stranger).getPort());
+            }
+            while (insider.look().members().stream()
+                    .noneMatch(each -> each.name().equals(name) && each.status().equals("alive"))) Thread.sleep(50);
+            stranger.configResetStat();
+        }
+        assertThat(stranger.info("stats")).contains("total_connections_received:0");
+        assertThat(complaints).singleElement().asString().contains(name, "CLUSTER FORGET");
+        assertThat(member.clusterNodes().lines()).hasSize(1);
     }
 
     private static void joinAndLeave(RedisTap tap, Jedis server, HostAndPort at, Address own) throws Exception {
