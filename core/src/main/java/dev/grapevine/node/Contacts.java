@@ -327,7 +327,7 @@ final class Contacts {
         return proven[(int) hash & proven.length - 1] == mark(hash);
     }
 
-    // ProcessSecret, so that an attacker cannot find an address whose hash passes for another's.
+    // Secret, so that an attacker cannot find an address whose hash passes for another's.
     private long hash(Address address) {
         return Hash.join(Hash.join(addressSeed ^ address.port(), address.high()), address.low());
     }

@@ -162,6 +162,10 @@ final class ValueReader {
     private Class<?> named(String name, Class<?> wanted) {
         // Load only classes that the requested type allows. A file must not choose them freely.
         if (wanted == Object.class) throw new RecordingException("a " + name + " where anything may stand is not read");
+        if (name.equals(wanted.getName())) return wanted;
+        // No other record fits these. A node's answer to a tool has only such types, so it makes the tool load nothing.
+        if (wanted.isRecord() || wanted.getClassLoader() == null)
+            throw new RecordingException(name + " is no " + wanted.getSimpleName());
         try {
             Class<?> found = Class.forName(name, false, wanted.getClassLoader());
             if (wanted.isAssignableFrom(found)) return found;

@@ -22,6 +22,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.node.NodeEvent;
 import dev.grapevine.node.NodeSettings;
 import dev.grapevine.node.PartSettings;
+import dev.grapevine.node.Report;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.KeyRing;
@@ -282,6 +283,18 @@ class EntryCodecTest {
         assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(bytes, Command.class))
                 .isInstanceOf(RecordingException.class)
                 .hasMessageContaining("is no Command");
+    }
+
+    @Test
+    void noClassIsLookedUpWhereNoOtherRecordFits() {
+        for (Class<?> wanted : List.of(Report.class, String.class, List.class, int.class)) {
+            Fields sink = Fields.growing();
+            sink.u8(ValueWriter.NAMED_RECORD);
+            sink.text("chosen.ByAStranger", 0, ValueWriter.MAX_NAME);
+            assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.written(), wanted))
+                    .hasMessage("chosen.ByAStranger is no " + wanted.getSimpleName())
+                    .hasNoCause();
+        }
     }
 
     @Test
