@@ -52,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  * properly.
  */
 public final class SerfNode implements AutoCloseable {
+    private static final int MOST_INBOUND_STREAMS = 512; // as many as the machine accepts
+    private static final int MOST_OUTBOUND_STREAMS = 64;
+
     private final String name;
     private final NodeAddress address;
     private final Loop loop;
@@ -81,7 +84,8 @@ public final class SerfNode implements AutoCloseable {
         this.startNanos = System.nanoTime();
         this.dialect = new SerfDialect(name);
         this.listeners.addAll(listeners);
-        this.host = loop.host(new SerfMachine(settings, random), sockets, HostSettings.named(name), this::onEvent);
+        HostSettings limits = HostSettings.named(name).maxStreams(MOST_INBOUND_STREAMS, MOST_OUTBOUND_STREAMS);
+        this.host = loop.host(new SerfMachine(settings, random), sockets, limits, this::onEvent);
     }
 
     /**

@@ -16,6 +16,9 @@ import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.memberlist.Timings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -67,6 +70,21 @@ class SerfNodeTest {
             while (change.change() != SerfEvent.Change.LEAVE) change = next(changes);
             assertThat(change.members().getFirst().member().name()).isEqualTo("joiner");
             assertThat(change.members().getFirst().member().status()).isEqualTo(MemberStatus.LEFT);
+        }
+    }
+
+    @Test
+    void aHundredSilentConnectionsKeepNoMemberOut() throws Exception {
+        List<Socket> silent = new ArrayList<>();
+        try (SerfNode seed =
+                node("seed").settings(settings -> settings.timings(Timings.WAN)).start()) {
+            int port = Integer.parseInt(seed.address().toString().replaceFirst(".*:", ""));
+            for (int i = 0; i < 100; i++) silent.add(new Socket(InetAddress.getByName("127.0.0.1"), port));
+            try (SerfNode joiner = joined("joiner", seed)) {
+                assertThat(joiner.members()).hasSize(2);
+            }
+        } finally {
+            for (Socket each : silent) each.close();
         }
     }
 
