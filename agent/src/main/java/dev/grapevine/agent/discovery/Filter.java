@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Filter {
     private static final java.util.regex.Pattern TOKEN = java.util.regex.Pattern.compile(
-            "\\s*(?:(?<quoted>\"(?:[^\"\\\\]|\\\\.)*\"|`[^`]*`)|(?<sign>==|!=|\\(|\\))|(?<word>[^\\s()=!\"`]+))");
+            "\\s*(?:(?<quoted>\"(?:[^\"\\\\]|\\\\.)*+\"|`[^`]*`)|(?<sign>==|!=|\\(|\\))|(?<word>[^\\s()=!\"`]+))");
     private static final int DEEPEST = 50;
 
     private record Token(String text, boolean quoted) {
