@@ -1,5 +1,6 @@
 package dev.grapevine.agent;
 
+import dev.grapevine.agent.report.Output;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -30,7 +31,7 @@ final class ErrorReport implements IParameterExceptionHandler, IExecutionExcepti
     }
 
     private static void complain(CommandLine command, String what) {
-        command.getErr().println(command.getCommandSpec().qualifiedName() + ": " + what);
+        command.getErr().println(command.getCommandSpec().qualifiedName() + ": " + Output.harmless(what));
         command.getErr().flush();
     }
 

@@ -10,6 +10,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -25,6 +26,7 @@ public class Output {
     private static final String JSON = "Print one JSON document instead of text.";
     private static final String NO_COLOR = "Print no colors, even on a terminal.";
     private static final String REPORT = "Also write an HTML page that needs no network.";
+    private static final String PAINT = "\u001b\\[(?:[012]|3[12])m"; // what paint() writes; other codes can hide text
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
@@ -170,7 +172,7 @@ public class Output {
 
     /** Prints a line on standard error. */
     public void complain(String line) {
-        Objects.requireNonNull(spec).commandLine().getErr().println(line);
+        Objects.requireNonNull(spec).commandLine().getErr().println(harmless(line));
     }
 
     /** Clears the terminal, if the result goes to one. */
@@ -206,13 +208,21 @@ public class Output {
     /** Prints a result as a JSON document, or its page as text. */
     public void print(Object result, Page page) {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        if (json)
-            out.println(JsonMapper.builder()
-                    .enable(SerializationFeature.INDENT_OUTPUT)
-                    .build()
-                    .writeValueAsString(result));
+        if (json) out.println(document(result));
         else out.print(colored(page.text()));
         out.flush();
+    }
+
+    /** JSON may hold the upper control characters as they are, but some terminals obey these too. */
+    private static String document(Object result) {
+        String text = JsonMapper.builder()
+                .enable(SerializationFeature.INDENT_OUTPUT)
+                .build()
+                .writeValueAsString(result);
+        return Pattern.compile("[\\x80-\\x9f]")
+                .matcher(text)
+                .replaceAll(
+                        found -> "\\\\u00" + Integer.toHexString(found.group().charAt(0)));
     }
 
     private synchronized Screen screen() {
@@ -226,9 +236,12 @@ public class Output {
 
     private String colored(String text) {
         boolean colors = !noColor && System.getenv("NO_COLOR") == null && Screen.isTerminal(1);
-        // Members choose their names and tags: these may color a terminal, and no more.
-        String safe = text.replaceAll("(?!\u001b\\[\\d*m)[\\p{Cc}&&[^\n\t]]", "?");
-        return colors ? safe : safe.replaceAll("\u001b\\[\\d*m", "");
+        return colors ? harmless(text) : harmless(text).replaceAll(PAINT, "");
+    }
+
+    /** Others choose their names, tags and error messages: these may have our colors in a terminal, and no more. */
+    public static String harmless(String text) {
+        return text.replaceAll("(?!" + PAINT + ")[\\p{Cc}&&[^\n\t]]", "?");
     }
 
     public static String good(String text) {

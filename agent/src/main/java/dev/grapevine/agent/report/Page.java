@@ -34,6 +34,9 @@ public final class Page {
     /** The states of a member; the theme has a color for each. */
     private static final Set<String> STATES = Set.of("alive", "suspect", "failed", "left");
 
+    /** A longer cell does not widen its column, or one member could make the rows of all others huge. */
+    private static final int WIDEST = 200;
+
     private final String title;
     private final StringBuilder body = new StringBuilder();
     private final StringBuilder text = new StringBuilder();
@@ -144,7 +147,8 @@ public final class Page {
     }
 
     private static List<String> cells(List<String> row, List<Integer> columns) {
-        return columns.stream().map(row::get).toList();
+        // A line break in a member's name or event could forge a row.
+        return columns.stream().map(i -> row.get(i).replace('\n', ' ')).toList();
     }
 
     private Page filledTable(String heading, List<String> columns, List<List<String>> rows) {
@@ -155,6 +159,7 @@ public final class Page {
             numbers[i] = rows.stream().allMatch(row -> row.get(column).matches("[-–+\\d.,e]*"));
             widths[i] = Stream.concat(Stream.of(columns), rows.stream())
                     .mapToInt(row -> row.get(column).length())
+                    .filter(length -> length <= WIDEST)
                     .max()
                     .orElse(0);
         }
@@ -184,7 +189,7 @@ public final class Page {
     private static String line(List<String> cells, int[] widths, boolean[] numbers) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
-            String space = " ".repeat(widths[i] - cells.get(i).length());
+            String space = " ".repeat(Math.max(0, widths[i] - cells.get(i).length()));
             line.append(numbers[i] ? space + cells.get(i) : cells.get(i) + space)
                     .append("  ");
         }

@@ -169,7 +169,9 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
     }
 
     /** Nobody shall make us dial into a private network by naming its addresses. */
-    private static boolean isPublic(Address address) {
+    static boolean isPublic(Address address) {
+        // Java does not count these as local: fc00::/7 (RFC 4193) and 100.64.0.0/10 (RFC 6598).
+        if (address.v6() ? address.high() >>> 57 == 0xFC >> 1 : address.low() >>> 22 == 0x6440 >> 6) return false;
         try {
             InetAddress ip = InetAddress.getByAddress(address.ip());
             return !ip.isLoopbackAddress()

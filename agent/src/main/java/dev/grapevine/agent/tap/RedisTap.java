@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
@@ -28,6 +29,7 @@ import redis.clients.jedis.exceptions.JedisException;
 /** Asks each node of a Redis or Valkey cluster for its view, by {@code CLUSTER NODES}. This changes nothing. */
 final class RedisTap {
     private static final int SLOTS = 16_384;
+    private static final Pattern RANGE = Pattern.compile("\\d{1,5}(-\\d{1,5})?|\\[\\d{1,5}-[<>]-\\w+]");
 
     /**
      * A line of {@code CLUSTER NODES}.
@@ -39,7 +41,8 @@ final class RedisTap {
             String id, String address, int busPort, List<String> flags, String master, long epoch, List<String> slots) {
         private static Line of(String text) {
             String[] fields = text.split(" ");
-            if (fields.length < 8) throw new IllegalArgumentException("an answer that is none: " + text);
+            if (fields.length < 8 || !Arrays.stream(fields).skip(8).allMatch(RANGE.asMatchPredicate()))
+                throw new IllegalArgumentException("an answer that is none: " + text);
             return new Line(
                     fields[0],
                     fields[1].replaceFirst("[@,].*", ""),

@@ -71,7 +71,7 @@ final class SerfTap {
     ClusterView look(InetSocketAddress first) throws IOException, InterruptedException {
         PushPull state = ask(first);
         List<NodeState> nodes =
-                state.nodes().stream().filter(each -> each.addr() != null).toList();
+                state.nodes().stream().filter(SerfTap::hasAddress).toList();
         List<NodeState> alive = nodes.stream().filter(each -> each.state() <= 1).toList();
         Map<String, InetSocketAddress> addresses = new TreeMap<>();
         for (NodeState each : alive) addresses.put(each.name(), address(each));
@@ -136,6 +136,12 @@ final class SerfTap {
         if (node.state() < 0 || node.state() >= STATUS.length) return "unknown";
         // Serf calls a dead member left if it had announced this.
         return node.state() == 2 && left.contains(node.name()) ? "left" : STATUS[(int) node.state()];
+    }
+
+    /** Members pass on any bytes as an address. */
+    private static boolean hasAddress(NodeState node) {
+        Bytes ip = node.addr();
+        return ip != null && (ip.size() == 4 || ip.size() == 16);
     }
 
     private static InetSocketAddress address(NodeState node) throws IOException {

@@ -9,6 +9,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -21,10 +22,10 @@ class ClusterTextTest {
         private Output output = new Output();
     }
 
-    private static String printed(ClusterView view) {
+    private static String printed(ClusterView view, String... options) {
         Show show = new Show();
         StringWriter shown = new StringWriter();
-        new CommandLine(show).setOut(new PrintWriter(shown)).parseArgs();
+        new CommandLine(show).setOut(new PrintWriter(shown)).parseArgs(options);
         show.output.print(view, ClusterText.of(view));
         return shown.toString();
     }
@@ -34,6 +35,28 @@ class ClusterTextTest {
         Seen hostile = new Seen("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
         ClusterView view = new ClusterView("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
         assertThat(printed(view)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
+        assertThat(printed(view, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
+    }
+
+    @Test
+    void aComplaintHasNoPowerOverTheTerminal() {
+        Show show = new Show();
+        StringWriter shown = new StringWriter();
+        new CommandLine(show).setErr(new PrintWriter(shown)).parseArgs();
+        show.output.complain("ERR \u001b]0;title\u0007 \u001b[8mhidden");
+        assertThat(shown.toString()).isEqualToIgnoringNewLines("ERR ?]0;title? ?[8mhidden");
+    }
+
+    @Test
+    void aMemberCanNeitherForgeNorWidenTheRowsOfOthers() {
+        List<Seen> members = Stream.of("a\nforged  alive", "b".repeat(10_000), "c")
+                .map(name -> new Seen(name, "10.0.0.1:1", "alive", Map.of()))
+                .toList();
+        ClusterView view = new ClusterView("Serf", "10.0.0.1:1", members, List.of(), List.of(), List.of());
+        assertThat(printed(view).lines())
+                .noneMatch(line -> line.startsWith("forged"))
+                .filteredOn(line -> line.length() > 100)
+                .hasSize(1);
     }
 
     @Test

@@ -48,6 +48,16 @@ class SerfTapTest {
         }
     }
 
+    @Test
+    void aMemberWithoutAnIpAddressHidesNoOther() throws Exception {
+        InetAddress here = InetAddress.getByName("127.0.0.1");
+        try (ServerSocket port = new ServerSocket(0, 100, here)) {
+            answer(port, List.of(alive("a", port), new NodeState("odd", Bytes.of(new byte[5]), 1, null, 1, 0, null)));
+            ClusterView view = new SerfTap(wire, keys, false).look(new InetSocketAddress(here, port.getLocalPort()));
+            assertThat(view.members()).extracting(ClusterView.Seen::name).containsExactly("a");
+        }
+    }
+
     private static NodeState alive(String name, ServerSocket at) {
         return new NodeState(name, Bytes.of(at.getInetAddress().getAddress()), at.getLocalPort(), null, 1, 0, null);
     }
