@@ -3,7 +3,6 @@ package dev.grapevine.agent.discovery;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.discovery.Registration.CheckSpec;
-import dev.grapevine.agent.web.Json;
 import dev.grapevine.agent.web.Refusal;
 import java.io.File;
 import java.io.IOException;

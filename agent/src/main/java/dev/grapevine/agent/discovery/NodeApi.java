@@ -154,10 +154,7 @@ final class NodeApi implements HttpApi.Part {
     /** What the agents believe. */
     private List<View> views() {
         return View.merged(Agents.ask(
-                node,
-                VIEW,
-                new byte[0],
-                (answer, at) -> View.of(answer.member(), Json.readTexts(answer.bytes()))));
+                node, VIEW, new byte[0], (answer, at) -> View.of(answer.member(), Json.readTexts(answer.bytes()))));
     }
 
     private Answer why(String name) {

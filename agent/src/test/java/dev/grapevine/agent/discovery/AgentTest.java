@@ -7,7 +7,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Services.Instance;
 import dev.grapevine.agent.web.Browser;
-import dev.grapevine.agent.web.Json;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.IOException;

@@ -9,7 +9,6 @@ import dev.grapevine.Service.Health;
 import dev.grapevine.agent.discovery.LocalServices.Saved;
 import dev.grapevine.agent.discovery.Registration.CheckSpec;
 import dev.grapevine.agent.web.Json;
-import dev.grapevine.agent.web.Records;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
