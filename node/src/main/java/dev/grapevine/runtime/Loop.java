@@ -375,6 +375,7 @@ public final class Loop implements AutoCloseable {
         tick();
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // the loop is correct whatever the yield does
     private void sleep() throws IOException {
         woken = false;
         more = false;
