@@ -18,6 +18,12 @@ public record StateKey(String owner, String space, String name) implements Compa
     /** Most bytes of a key. */
     public static final int MAX_NAME_BYTES = 255;
 
+    /**
+     * How the names of the facts begin by which members hand over the keys of rings. The whole cluster waits for these
+     * facts, so they do not wait behind other writes.
+     */
+    public static final String RING_FACT = "ring/";
+
     public StateKey {
         check("the owner", owner, Origin.MAX_NODE_BYTES);
         check("the name of a collection", space, MAX_SPACE_BYTES);
@@ -53,6 +59,11 @@ public record StateKey(String owner, String space, String name) implements Compa
     /** Whether any node may write this entry. */
     public boolean isShared() {
         return owner.isEmpty();
+    }
+
+    /** Whether this is a fact whose name begins with {@link #RING_FACT}. */
+    public boolean isRingFact() {
+        return !isShared() && name.startsWith(RING_FACT);
     }
 
     long hash() {

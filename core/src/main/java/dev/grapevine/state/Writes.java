@@ -39,11 +39,15 @@ final class Writes {
     void submit(long id, StateCommand.Write write) {
         check(write.key(), write.value());
         Context seen = write.seen() == null ? null : Context.of(write.seen());
-        Waiting each = enqueue(id, seen == null ? write.key() : new Object(), write.key());
+        boolean isUrgent = write.key().isRingFact();
+        Waiting each =
+                isUrgent ? new Waiting(write.key()) : enqueue(seen == null ? write.key() : new Object(), write.key());
+        each.ids.add(id);
         each.value = write.value();
         each.seen = seen;
         each.stamped = write.stamped();
-        admit();
+        if (isUrgent) make(each);
+        else admit();
     }
 
     void submit(long id, StateCommand.Count count) {
@@ -51,20 +55,19 @@ final class Writes {
         if (count.by() == Long.MIN_VALUE || Math.abs(count.by()) > Counters.MAX_STEP)
             throw new IllegalArgumentException(
                     "a counter moves by at most " + Counters.MAX_STEP + " at once, not by " + count.by());
-        Waiting each = enqueue(id, key, key);
+        Waiting each = enqueue(key, key);
+        each.ids.add(id);
         each.by += count.by();
         each.counts = true;
         admit();
     }
 
-    private Waiting enqueue(long id, Object slot, StateKey key) {
+    private Waiting enqueue(Object slot, StateKey key) {
         replica.flow.onWrite(replica.nowNanos);
         if (waiting.size() >= MAX_WAITING && !waiting.containsKey(slot))
             throw new IllegalArgumentException(waiting.size() + " writes wait for their turn, the limit is "
                     + MAX_WAITING + ": write slower than " + Math.round(replica.flow.allowed()) + " a second");
-        Waiting each = waiting.computeIfAbsent(slot, none -> new Waiting(key));
-        each.ids.add(id);
-        return each;
+        return waiting.computeIfAbsent(slot, none -> new Waiting(key));
     }
 
     private void check(StateKey key, byte @Nullable [] value) {
