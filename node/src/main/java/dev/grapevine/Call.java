@@ -69,6 +69,11 @@ public final class Call {
         end(Outcome.NOT_OWNER, called.key().getBytes(StandardCharsets.UTF_8));
     }
 
+    void busy() {
+        answered.set(true);
+        end(Outcome.BUSY, new byte[0]);
+    }
+
     void failed(Throwable fault) {
         if (!answered.compareAndSet(false, true)) return;
         String words = fault.toString();

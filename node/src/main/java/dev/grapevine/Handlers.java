@@ -10,9 +10,11 @@ import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -24,10 +26,15 @@ final class Handlers {
 
     private static final long BRIEF_NANOS = 250_000;
 
+    // The machine limits only calls whose callers still wait. Behind a handler that hangs, the others pile up here.
+    private static final long MOST_WAITING_BYTES = 128 << 20;
+    private static final long CALL_BYTES = 2_048; // besides the payload
+
     private final Driver driver;
     private final Lanes lanes;
     private final Rings rings;
     private final Map<String, Consumer<? super Call>> handlers = new ConcurrentHashMap<>();
+    private final AtomicLong waitingBytes = new AtomicLong();
     private volatile long usualNanos = 1_000_000; // how long a handler takes, on average
 
     Handlers(Driver driver, Rings rings) {
@@ -38,6 +45,8 @@ final class Handlers {
 
     /** @param key whose owner the caller looks for; empty if it named the member */
     CompletableFuture<Query.Answer> call(String member, String handler, String key, byte[] payload, Duration timeout) {
+        Objects.requireNonNull(member, "the member is null");
+        Objects.requireNonNull(handler, "the handler's name is null");
         CallCommand call = new CallCommand.Call(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
         return driver.command(call, answer -> {
             Calls.Result result = (Calls.Result) answer;
@@ -62,9 +71,10 @@ final class Handlers {
                             || call.reason() == CallException.Reason.GONE
                             || call.reason() == CallException.Reason.RESTARTED);
             if (!moves || untilNanos - driver.nowNanos() < AGAIN_NANOS) return CompletableFuture.failedFuture(failed);
+            // The caller's code may follow at once. It must not block the one thread of all timeouts.
             return driver.<Void>promise()
                     .completeOnTimeout(null, AGAIN_NANOS, NANOSECONDS)
-                    .thenCompose(nothing -> callOwner(ring, key, payload, untilNanos));
+                    .thenComposeAsync(nothing -> callOwner(ring, key, payload, untilNanos), driver.work());
         });
     }
 
@@ -81,17 +91,28 @@ final class Handlers {
 
     /** Called on the loop. */
     void called(Called called) {
-        lanes.execute(called.caller(), () -> handle(called));
+        long bytes = CALL_BYTES + called.payload().length;
+        if (waitingBytes.get() + bytes > MOST_WAITING_BYTES) {
+            new Call(called, driver).busy();
+            return;
+        }
+        waitingBytes.addAndGet(bytes);
+        lanes.execute(called.caller(), () -> {
+            waitingBytes.addAndGet(-bytes);
+            handle(called);
+        });
     }
 
     private void handle(Called called) {
+        long begin = driver.nowNanos();
+        // The caller has stopped waiting. A member that is behind would never catch up if it handled such calls.
+        if (begin - driver.startNanos() >= called.deadlineNanos()) return;
         Call call = new Call(called, driver);
         Ring ring = called.key().isEmpty() ? null : rings.known(called.handler());
         if (ring != null && !ring.beginCall(called.key())) {
             call.notOwner();
             return;
         }
-        long begin = driver.nowNanos();
         Consumer<? super Call> handler = handlers.get(called.handler());
         try {
             if (handler == null) throw new IllegalStateException("the handler was closed");

@@ -106,7 +106,9 @@ public final class Topic {
                             ? CompletableFuture.completedFuture(now)
                             : driver.<Void>promise()
                                     .completeOnTimeout(null, pauseMillis, TimeUnit.MILLISECONDS)
-                                    .thenCompose(nothing -> awaitDelivered(Math.min(2 * pauseMillis, 1_000))));
+                                    .thenComposeAsync(
+                                            nothing -> awaitDelivered(Math.min(2 * pauseMillis, 1_000)),
+                                            driver.work()));
         }
     }
 

@@ -25,7 +25,8 @@ public sealed interface CallCommand extends Command {
     /**
      * Answers a {@link Called}, once. Refused if it is too late.
      *
-     * @param outcome {@link Outcome#ANSWERED}, {@link Outcome#FAILED} or {@link Outcome#NOT_OWNER}
+     * @param outcome {@link Outcome#ANSWERED}, {@link Outcome#FAILED}, {@link Outcome#BUSY} or {@link
+     *     Outcome#NOT_OWNER}
      * @param payload up to 16 MiB
      */
     record Reply(Called call, Outcome outcome, byte[] payload) implements CallCommand {}

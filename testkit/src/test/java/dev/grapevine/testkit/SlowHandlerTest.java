@@ -1,0 +1,30 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import java.time.Duration;
+
+/** Calls come faster than their handler takes them. */
+class SlowHandlerTest {
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aMemberSkipsCallsForWhichNobodyWaits(SimulatedCluster cluster) {
+        cluster.node(1).onCall("slow", call -> cluster.runFor(Duration.ofSeconds(1)));
+        for (int i = 0; i < 100; i++) cluster.node(0).send("node-1", "slow", "");
+        cluster.runFor(Duration.ofSeconds(6));
+        assertThat(cluster.node(0).ask("node-1", "slow", "").join().member()).isEqualTo("node-1");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void callsDoNotPileUpBehindAHandlerThatHangs(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        node.onCall("hang", call -> cluster.runFor(Duration.ofMinutes(10)));
+        byte[] large = new byte[16 << 20];
+        for (int i = 0; i < 8; i++) {
+            node.send("node-0", "hang", large);
+            cluster.runFor(Duration.ofSeconds(7));
+        }
+        assertThatThrownBy(() -> node.send("node-0", "hang", large).join()).hasMessageContaining("node-0 is busy");
+    }
+}
