@@ -387,7 +387,8 @@ public final class Grapevine implements AutoCloseable {
 
     /**
      * Hands the keys of rings over and leaves the cluster; completes once the news has spread. The node sends nothing
-     * afterwards; call {@link #close}. A second call waits for the same result.
+     * afterwards; call {@link #close}. A second call waits for the same result. The hand-over waits for the listeners
+     * of rings and the handlers of {@link #askOwner}, so these must not wait for the result.
      */
     public CompletableFuture<Void> leave() {
         synchronized (listeners) {
@@ -509,7 +510,9 @@ public final class Grapevine implements AutoCloseable {
      * @return the answer; fails like {@link #ask(String, String, byte[], Duration)}
      */
     public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes, Duration timeout) {
-        if (key.isEmpty()) throw new IllegalArgumentException("a key is not empty");
+        if (key.isEmpty()) throw new IllegalArgumentException("a key must not be empty");
+        if (!timeout.isPositive())
+            return CompletableFuture.failedFuture(new RefusedException("a call waits for more than 0, not " + timeout));
         long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // the call refuses that much
         return handlers.callOwner(ring(ring), key, bytes.clone(), driver.nowNanos() + nanos);
     }
@@ -578,11 +581,23 @@ public final class Grapevine implements AutoCloseable {
     /**
      * Hands the keys of rings over, leaves the cluster and frees the ports. This takes a few gossip rounds, at most four
      * seconds; and up to a minute while {@link Ring#onLoss} listeners run. Listeners still receive all events published
-     * before.
+     * before. A second caller waits as well.
+     *
+     * <p>In a listener of a ring or a handler of {@link #askOwner}, this method returns at once, since the hand-over
+     * waits for that code. The node closes afterwards.
      */
     @Override
     public void close() {
-        if (!closing.compareAndSet(false, true)) return;
+        boolean isFirst = !closing.getAndSet(true);
+        if (rings.waitsForThisThread()) {
+            if (isFirst) driver.work().execute(this::leaveAndStop);
+            return;
+        }
+        if (isFirst || !driver.closed().isDone()) leaveAndStop();
+        if (isFirst) resources.checkStored();
+    }
+
+    private void leaveAndStop() {
         try {
             rings.handOver().get();
             leave().get(GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
@@ -592,12 +607,12 @@ public final class Grapevine implements AutoCloseable {
             LOG.info("{} is closed without its good-bye: {}", name, failed.toString());
         }
         stop();
-        resources.checkStored();
     }
 
     /** Stops at once without informing the other members, like a crash. For tests and demonstrations. */
     public void kill() {
-        if (closing.compareAndSet(false, true)) stop();
+        closing.set(true);
+        stop();
     }
 
     private void stop() {

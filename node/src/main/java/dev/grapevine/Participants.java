@@ -64,6 +64,7 @@ final class Participants {
     private final Grapevine node;
     private final String tag; // key=value; empty for all members
     private final Map<String, Statement> statements = new HashMap<>(); // guarded by Rings; only looked up
+    private boolean isOwnLost; // guarded by Rings
     private volatile View view = new View(-1, 0, OwnerTable.EMPTY, List.of(), 0);
     private volatile long settled; // the hash of the view on which all agreed last
 
@@ -130,6 +131,19 @@ final class Participants {
         else statements.put(member, statement);
     }
 
+    /** Notes this node's own statement. Returns whether the node has to publish it. */
+    boolean says(Member self, @Nullable Statement statement) {
+        if (!isOwnLost && Objects.equals(statement, statement(self))) return false;
+        isOwnLost = false;
+        said(self.name(), statement);
+        return true;
+    }
+
+    /** The node could not publish its statement. */
+    void lostOwn() {
+        isOwnLost = true;
+    }
+
     /** What a live member says at present; null if nothing. */
     @Nullable
     Statement statement(Member member) {
@@ -164,6 +178,10 @@ final class Participants {
 
     void settled(long hash) {
         settled = hash;
+    }
+
+    void unsettled() {
+        settled = 0;
     }
 
     boolean isSettled() {

@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.Participants.View;
 import dev.grapevine.wire.Hash;
+import dev.grapevine.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,13 +35,14 @@ public final class Ring {
     private final String name;
     private final long salt;
     private volatile Participants participants;
-    private volatile int quorum;
+    private volatile int expected; // 0 without a quorum
     private volatile List<OwnerTable> held = List.of(); // this node owns what all of them assign to it
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> gains = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> losses = new CopyOnWriteArrayList<>();
     private int releasing; // listeners for lost keys that have not returned; guarded by rings
 
     private final List<String> called = new ArrayList<>(); // keys whose handlers run; guarded by rings
+    private final List<Thread> workers = new ArrayList<>(); // which run those, or a listener; guarded by rings
 
     Ring(Rings rings, String name, Participants participants) {
         this.rings = rings;
@@ -56,8 +58,14 @@ public final class Ring {
     public Ring tag(String key, String value) {
         if (key.isEmpty() || key.indexOf('=') >= 0)
             throw new IllegalArgumentException("a ring cannot choose members by the tag \"" + key + "\"");
+        String tag = key + "=" + value;
+        if (Wire.utf8Size(tag) > Rings.MOST_TAG_BYTES)
+            throw new IllegalArgumentException("the tag of a ring has up to " + Rings.MOST_TAG_BYTES
+                    + " bytes of UTF-8, not " + Wire.utf8Size(tag));
         synchronized (rings) {
-            participants = rings.participants(key + "=" + value);
+            if (tag.equals(participants.tag())) return this;
+            participants = rings.participants(tag);
+            release(OwnerTable.EMPTY); // the members with this tag have not agreed to what this node holds
             rings.lookSoon();
         }
         return this;
@@ -71,8 +79,11 @@ public final class Ring {
      */
     public Ring quorum(int expected) {
         if (expected < 1) throw new IllegalArgumentException("a ring has at least 1 member, not " + expected);
-        quorum = expected / 2 + 1;
-        rings.lookSoon();
+        synchronized (rings) {
+            this.expected = expected;
+            if (!held.isEmpty() && !isEnough(participants.view())) release(OwnerTable.EMPTY);
+            rings.lookSoon();
+        }
         return this;
     }
 
@@ -98,12 +109,21 @@ public final class Ring {
      * it before this node has released it.
      */
     public boolean owns(String key) {
-        return owns(held, key);
+        return rings.isAwake() && holds(key);
     }
 
     /** Whether all members that take part agree on who they are, so that {@link #owner} is the same everywhere. */
     public boolean isSettled() {
-        return participants.isSettled() && isEnough(participants.view());
+        return rings.isAwake() && participants.isSettled() && isEnough(participants.view());
+    }
+
+    /**
+     * What is wrong with the settings of this ring, as a sentence; empty if nothing. Another member may have chosen
+     * another {@link #tag} or {@link #quorum}, or so many take part that both sides of a partition could have a quorum.
+     * The node also logs this.
+     */
+    public Optional<String> problem() {
+        return rings.settings().problem(this);
     }
 
     /**
@@ -133,7 +153,7 @@ public final class Ring {
     @Override
     public String toString() {
         View view = participants.view();
-        String state = !isEnough(view) ? ", " + quorum + " needed" : isSettled() ? "" : ", not settled";
+        String state = !isEnough(view) ? ", " + needed() + " needed" : isSettled() ? "" : ", not settled";
         return "ring " + name + " (" + view.size() + (view.size() == 1 ? " member" : " members") + state + ")";
     }
 
@@ -145,6 +165,10 @@ public final class Ring {
         return OwnerTable.slot(key, salt);
     }
 
+    private boolean holds(String key) {
+        return owns(held, key);
+    }
+
     private boolean owns(List<OwnerTable> tables, String key) {
         int slot = slot(key);
         for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(rings.self())) return false;
@@ -154,14 +178,18 @@ public final class Ring {
     /** A call for a key begins, if this node owns it. The key then has no next owner until {@link #endCall}. */
     boolean beginCall(String key) {
         synchronized (rings) {
-            return owns(key) && called.add(key);
+            if (!owns(key)) return false;
+            called.add(key);
+            workers.add(Thread.currentThread());
+            return true;
         }
     }
 
     void endCall(String key) {
         synchronized (rings) {
             called.remove(key);
-            if (!owns(key)) rings.lookSoon();
+            workers.remove(Thread.currentThread());
+            if (!holds(key)) rings.lookSoon();
         }
     }
 
@@ -172,7 +200,22 @@ public final class Ring {
     }
 
     boolean isEnough(View view) {
-        return view.size() >= quorum;
+        return view.size() >= needed();
+    }
+
+    /** How many members usually take part; 0 without a quorum. */
+    int expected() {
+        return expected;
+    }
+
+    /** How many members must take part. */
+    int needed() {
+        int all = expected;
+        return all == 0 ? 0 : all / 2 + 1;
+    }
+
+    boolean waitsForThisThread() {
+        return workers.contains(Thread.currentThread());
     }
 
     /** Whether this node owns nothing, and no work on lost keys runs. */
@@ -181,7 +224,7 @@ public final class Ring {
     }
 
     private boolean isReleasing() {
-        return releasing > 0 || !called.stream().allMatch(this::owns);
+        return releasing > 0 || !called.stream().allMatch(this::holds);
     }
 
     /** Whether this node holds no key that another one owns in this table. */
@@ -230,6 +273,19 @@ public final class Ring {
 
     private void callAll(List<Consumer<? super Predicate<String>>> listeners, Predicate<String> keys) {
         for (Consumer<? super Predicate<String>> listener : listeners)
-            rings.lanes().execute(lane(), () -> listener.accept(keys));
+            rings.lanes().execute(lane(), () -> call(listener, keys));
+    }
+
+    private void call(Consumer<? super Predicate<String>> listener, Predicate<String> keys) {
+        synchronized (rings) {
+            workers.add(Thread.currentThread());
+        }
+        try {
+            listener.accept(keys);
+        } finally {
+            synchronized (rings) {
+                workers.remove(Thread.currentThread());
+            }
+        }
     }
 }

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Members without a ring take part as soon as another one has a ring, so that an agent does not hold up the others.
  */
 final class Rings {
-    private static final String FACT = "ring/";
+    private static final String FACT = StateKey.RING_FACT;
+    static final int MOST_TAG_BYTES = StateKey.MAX_NAME_BYTES - FACT.length();
     private static final long LOOK_NANOS = 50_000_000; // at most one look in this time
     private static final long AGAIN_NANOS = 500_000_000;
     private static final long AGREEMENT_NANOS = 2_000_000_000; // a node that leaves waits so long for the others
@@ -44,6 +47,8 @@ final class Rings {
     private final Grapevine node;
     private final Driver driver;
     private final Lanes lanes;
+    private final RingSettings settings;
+    private final AtomicInteger pauses = new AtomicInteger(); // after which the keys are still to be given up
     private final Map<String, Ring> all = new ConcurrentSkipListMap<>(); // calls look a ring up without the lock
     private final Map<String, Participants> byTag = new LinkedHashMap<>(); // guarded by this, like all below
     private long unsureUntilNanos;
@@ -57,6 +62,25 @@ final class Rings {
         this.driver = driver;
         this.lanes = lanes;
         this.unsureUntilNanos = driver.startNanos() + UNSURE_NANOS;
+        this.settings = new RingSettings(node, driver, all.values());
+        driver.closed().thenRunAsync(this::releaseAll, driver.work()); // the process may outlive its node
+    }
+
+    RingSettings settings() {
+        return settings;
+    }
+
+    /** False once the node has stopped, and after a long pause until it has given up its keys. */
+    boolean isAwake() {
+        // In this order, since the machine reports a pause before it sets its next deadline.
+        return !driver.isOverdue(LONG_PAUSE_NANOS)
+                && pauses.get() == 0
+                && !driver.closed().isDone();
+    }
+
+    /** Whether this thread runs code of the application that a hand-over waits for. */
+    synchronized boolean waitsForThisThread() {
+        return all.values().stream().anyMatch(Ring::waitsForThisThread);
     }
 
     Lanes lanes() {
@@ -70,17 +94,16 @@ final class Rings {
     /** Whether {@link #happened} needs this event. */
     static boolean concerns(Event event) {
         return event instanceof StateEvent.Changed change
-                ? isStatement(change.key())
-                : event instanceof MemberChanged || event instanceof Paused;
+                ? change.key().isRingFact() || RingSettings.isFact(change.key())
+                : event instanceof MemberChanged
+                        || event instanceof Paused paused && paused.lostNanos() >= LONG_PAUSE_NANOS;
     }
 
     /** Called on the loop. Rings have a lane of their own, so that no listener of the application holds them up. */
     void happened(Event event) {
-        if (isUsed || event instanceof StateEvent.Changed) lanes.execute("rings", () -> onEvent(event));
-    }
-
-    private static boolean isStatement(StateKey key) {
-        return !key.isShared() && key.name().startsWith(FACT);
+        if (!isUsed && !(event instanceof StateEvent.Changed)) return;
+        if (event instanceof Paused) pauses.incrementAndGet();
+        lanes.execute("rings", () -> onEvent(event));
     }
 
     Ring ring(String name) {
@@ -109,15 +132,15 @@ final class Rings {
         if (known != null) return known;
         isUsed = true;
         Participants made = new Participants(node, tag);
-        byTag.put(tag, made);
         node.facts().texts(node.members(), FACT + tag).forEach((member, text) -> made.said(member, Statement.of(text)));
+        byTag.put(tag, made);
         return made;
     }
 
     private void onEvent(Event event) {
         switch (event) {
             case StateEvent.Changed change
-            when isStatement(change.key()) -> {
+            when change.key().isRingFact() -> {
                 byte[] value = Replica.value(change.after());
                 synchronized (this) {
                     participants(change.key().name().substring(FACT.length()))
@@ -127,16 +150,17 @@ final class Rings {
                     lookSoon();
                 }
             }
-            case MemberChanged change -> lookSoon();
-            case Paused paused when paused.lostNanos() >= LONG_PAUSE_NANOS -> paused();
-            default -> {}
+            case Paused paused -> paused();
+            default -> lookSoon();
         }
     }
 
     /** Others may have taken over this node's keys while it did not run. */
     private synchronized void paused() {
         unsureUntilNanos = driver.nowNanos() + UNSURE_NANOS;
+        for (Participants each : byTag.values()) each.unsettled();
         releaseAll();
+        pauses.decrementAndGet();
     }
 
     // ---- agreement
@@ -160,7 +184,12 @@ final class Rings {
         nextLookNanos = Long.MAX_VALUE;
         lookedNanos = driver.nowNanos();
         boolean settled = true;
-        for (Participants each : byTag.values()) settled &= agree(each);
+        try {
+            for (Participants each : byTag.values()) settled &= agree(each);
+            settings.look();
+        } catch (RejectedExecutionException overloaded) {
+            settled = false;
+        }
         // An incarnation can grow without an event, if the suspicion never reached this node.
         if (!settled) lookAt(lookedNanos + AGAIN_NANOS);
         // A little later, since the others must receive this node's last statement before they take its keys.
@@ -176,6 +205,7 @@ final class Rings {
         if (rings.isEmpty() && !participants.isUsedByOthers(view)) return true;
         boolean sure = driver.nowNanos() - unsureUntilNanos >= 0;
         boolean seen = sure && participants.othersAgree(view, false);
+        if (!seen) participants.unsettled();
         boolean released = true;
         for (Ring ring : rings) {
             if (!ring.isEnough(view)) ring.release(OwnerTable.EMPTY);
@@ -192,15 +222,24 @@ final class Rings {
     private void state(Participants participants, View view, boolean released, boolean uses) {
         for (Member self : view.live()) {
             if (!self.name().equals(node.name())) continue;
-            Statement before = participants.statement(self);
             boolean needed = participants.includes(self) || !released;
             Statement now = needed ? new Statement(self.generation(), view.hash(), released, uses) : null;
-            if (now == null ? before == null : now.equals(before)) return;
-            participants.said(self.name(), now);
+            if (!participants.says(self, now)) return;
             String fact = FACT + participants.tag();
-            if (now == null) node.facts().remove(fact);
-            else node.facts().put(fact, now.text());
+            CompletableFuture<Update> written =
+                    now == null ? node.facts().remove(fact) : node.facts().put(fact, now.text());
+            written.whenCompleteAsync(
+                    (update, failed) -> {
+                        if (failed != null) stateAgain(participants);
+                    },
+                    driver.work());
         }
+    }
+
+    /** A node that is overloaded or full refuses writes. No key moves in the cluster until it repeats its statement. */
+    private synchronized void stateAgain(Participants participants) {
+        participants.lostOwn();
+        lookAt(driver.nowNanos() + AGAIN_NANOS);
     }
 
     /**
@@ -228,15 +267,15 @@ final class Rings {
         lookSoon();
     }
 
-    /** Returns false if this node's tags have no room for the weight. */
+    /** Returns false if this node's tags have no room for the weight, or the node is overloaded. */
     private boolean dropWeight() {
         Map<String, String> tags = new TreeMap<>();
-        node.member(node.name()).ifPresent(self -> tags.putAll(self.tags().asMap()));
-        tags.put(Participants.WEIGHT, "0");
         try {
+            node.member(node.name()).ifPresent(self -> tags.putAll(self.tags().asMap()));
+            tags.put(Participants.WEIGHT, "0");
             node.setTags(tags).thenRun(this::lookSoon);
             return true;
-        } catch (IllegalArgumentException tooLarge) {
+        } catch (IllegalArgumentException | RejectedExecutionException refused) {
             return false;
         }
     }

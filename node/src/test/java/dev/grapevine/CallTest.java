@@ -68,6 +68,34 @@ class CallTest {
     }
 
     @Test
+    @SuppressWarnings("NullAway")
+    void badArgumentsNeverReachTheMachine() {
+        try (Grapevine a = Grapevine.start("a")) {
+            assertThatThrownBy(() -> a.ask(null, "echo", "")).hasMessage("the member is null");
+            assertThatThrownBy(() -> a.ask("a", null, "")).hasMessage("the handler's name is null");
+            assertThatThrownBy(() ->
+                            a.askOwner("r", "k", new byte[0], Duration.ZERO).join())
+                    .hasMessageContaining("a call waits for more than 0");
+        }
+    }
+
+    @Test
+    void codeThatFollowsARepeatedCallMayBlock() throws Exception {
+        try (Grapevine a = Grapevine.start("a")) {
+            Ring ring = a.ring("r");
+            a.onCall("r", call -> {});
+            // A node owns nothing in its first second, so it asks again. Then nobody owns the key.
+            CompletableFuture<Boolean> timeoutsGoOn = a.askOwner("r", "k", "").handle((answer, failed) -> {
+                return new CompletableFuture<Boolean>()
+                        .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)
+                        .join();
+            });
+            ring.quorum(3);
+            assertThat(timeoutsGoOn.get(20, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
+    @Test
     void aNodeSurvivesCallersThatAreInterrupted(@TempDir Path folder) throws Exception {
         try (Grapevine a = Grapevine.named("a")
                         .directory(folder.resolve("state"))

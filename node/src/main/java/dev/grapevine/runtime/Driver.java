@@ -29,6 +29,11 @@ public interface Driver extends AutoCloseable {
     /** The driver's clock, nanoseconds. */
     long nowNanos();
 
+    /** Whether the machine should have run more than this time ago. It has not learned of that pause yet. */
+    default boolean isOverdue(long nanos) {
+        return false;
+    }
+
     /** Converts a moment of the machine's time to wall-clock time. */
     Instant instant(long machineNanos);
 

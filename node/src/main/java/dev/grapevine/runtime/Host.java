@@ -59,6 +59,11 @@ public final class Host implements Driver {
     }
 
     @Override
+    public boolean isOverdue(long nanos) {
+        return runner.dueNanos() < loop.nowNanos() - nanos;
+    }
+
+    @Override
     public Instant instant(long machineNanos) {
         return Instant.now().minusNanos(loop.nowNanos() - startNanos() - machineNanos);
     }

@@ -44,6 +44,7 @@ final class Runner implements Ready {
     private long reportedNanos; // lost time was reported up to here
     private long lostNanos; // the loop's lost time at that moment
     private long faultUntilNanos = Long.MIN_VALUE; // no tick before then, after an error
+    private volatile long dueNanos = Long.MAX_VALUE;
     private long commands;
     private @Nullable Answer<?> unshared; // nobody can depend on this answer yet
     private boolean open = true;
@@ -89,6 +90,11 @@ final class Runner implements Ready {
 
     long startNanos() {
         return startNanos;
+    }
+
+    /** The machine's next deadline. Callable from any thread. */
+    long dueNanos() {
+        return dueNanos;
     }
 
     void start() throws IOException {
@@ -218,6 +224,7 @@ final class Runner implements Ready {
         if (!open) return;
         long next = machine.nextDeadlineNanos();
         long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
+        if (dueNanos != at) dueNanos = at;
         loop.deadlines().set(alarm, at == Long.MAX_VALUE ? at : Math.max(at, faultUntilNanos));
     }
 

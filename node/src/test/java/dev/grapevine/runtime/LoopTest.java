@@ -28,8 +28,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.random.RandomGeneratorFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -316,6 +318,25 @@ class LoopTest {
                 .hasCauseInstanceOf(RefusedException.class)
                 .hasMessageContaining("hogged");
         assertThat(host.count(Counter.PAUSED_NANOS)).isGreaterThan(100_000_000);
+    }
+
+    @Test
+    void otherThreadsKnowOfAPauseBeforeTheMachineDoes() throws Exception {
+        AtomicReference<@Nullable Host> host = new AtomicReference<>();
+        CompletableFuture<Boolean> overdue = new CompletableFuture<>();
+        Toy one = new Toy((input, effects) -> {
+            Host known = host.get();
+            if (known != null && input instanceof Input.Paused(long lost) && lost >= 300_000_000)
+                overdue.complete(known.isOverdue(100_000_000));
+        });
+        Host paused = host(one, settings());
+        Host hog = host(new Toy(), settings());
+        host.set(paused);
+        paused.command(new Toy.Do(List.of(), 1_000_000_000)).get();
+        hog.command(new Toy.Hog(1_500_000_000));
+        assertThat(overdue.get(10, TimeUnit.SECONDS)).isTrue();
+        paused.command(new Toy.Do(List.of(), 60_000_000_000L)).get();
+        assertThat(paused.read(() -> paused.isOverdue(100_000_000))).isFalse();
     }
 
     @Test

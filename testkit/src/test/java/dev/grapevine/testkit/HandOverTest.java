@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,6 +82,89 @@ class HandOverTest {
         cluster.crash(2);
         cluster.runFor(Duration.ofSeconds(60));
         assertThat(cluster.node(0).ring("r").owns(key)).isFalse();
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aHandlerMayCloseItsNode(SimulatedCluster cluster) {
+        String key = keyOfFirstNode(cluster);
+        noteGains(cluster, key);
+        cluster.node(0).onCall("r", call -> {
+            cluster.node(0).close();
+            cluster.runFor(Duration.ofSeconds(3));
+            story.add("handled");
+        });
+        assertThat(cluster.node(1).askOwner("r", key, "").join().member()).isEqualTo("node-0");
+        cluster.runFor(Duration.ofSeconds(5));
+        assertThat(story).containsExactly("handled", "gained");
+        assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aListenerMayCloseItsNode(SimulatedCluster cluster) {
+        keyOfFirstNode(cluster);
+        cluster.node(0).ring("r").onLoss(keys -> cluster.node(0).close());
+        cluster.add();
+        cluster.runFor(Duration.ofSeconds(10));
+        assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aSecondCloseWaitsForTheHandOver(SimulatedCluster cluster) {
+        beginSlowClose(cluster);
+        cluster.node(0).close();
+        assertThat(story).containsExactly("released");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aKillDoesNotWaitForTheHandOver(SimulatedCluster cluster) {
+        beginSlowClose(cluster);
+        cluster.node(0).kill();
+        cluster.runFor(Duration.ofSeconds(20));
+        assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.FAILED);
+    }
+
+    private void beginSlowClose(SimulatedCluster cluster) {
+        keyOfFirstNode(cluster);
+        cluster.node(0).ring("r").onLoss(keys -> {
+            cluster.runFor(Duration.ofSeconds(30));
+            story.add("released");
+        });
+        cluster.after(Duration.ZERO, cluster.node(0)::close);
+        cluster.runFor(Duration.ofSeconds(1));
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aNodeThatHasStoppedOwnsNothing(SimulatedCluster cluster) {
+        String key = keyOfFirstNode(cluster);
+        Ring ring = cluster.node(0).ring("r");
+        ring.onLoss(keys -> story.add("lost " + keys.test(key)));
+        cluster.node(0).kill();
+        assertThat(ring.owns(key)).isFalse();
+        assertThat(ring.isSettled()).isFalse();
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(story).containsExactly("lost true");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 2)
+    void aRingIsNotSettledWhileAnotherMemberHasAnotherView(SimulatedCluster cluster) {
+        keyOfFirstNode(cluster);
+        assertThat(cluster.node(0).ring("r").isSettled()).isTrue();
+        long life = cluster.node(1).member("node-1").orElseThrow().generation();
+        cluster.node(1).facts().put("ring/", life + " abc released uses");
+        cluster.eventually(
+                "it doubts",
+                Duration.ofSeconds(2),
+                () -> !cluster.node(0).ring("r").isSettled());
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 1)
+    void keysMoveWhileWritesWaitForTheirTurn(SimulatedCluster cluster) {
+        String key = keyOfFirstNode(cluster);
+        noteGains(cluster, key);
+        for (int i = 0; i < 9_000; i++) cluster.node(1).latest("load").put("key-" + i, new byte[1_000]);
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.node(0).close();
+        cluster.eventually("the key has its next owner", Duration.ofSeconds(30), () -> !story.isEmpty());
     }
 
     /** The member's join is overtaken by its own refutation. */
