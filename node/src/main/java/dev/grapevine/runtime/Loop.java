@@ -375,7 +375,6 @@ public final class Loop implements AutoCloseable {
         tick();
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // the loop is correct whatever the yield does
     private void sleep() throws IOException {
         woken = false;
         more = false;

@@ -2,17 +2,19 @@ package dev.grapevine.runtime;
 
 /**
  * Decides whether a loop without work sleeps, or yields its processor and looks again. To wake a thread costs more than
- * to handle a packet. So the loop stays awake for a moment after its work, as long as that mostly finds more. Otherwise it
- * tries less and less often, and a quiet node pays under 2 microseconds a wakeup. Used only on the loop's thread.
+ * to handle a packet. So the loop stays awake for a moment after its work, as long as that finds more. If it seldom does,
+ * the loop tries less and less often, down to once in 64 wakeups. Used only on the loop's thread.
  */
 final class Polling {
     private static final long AWAKE_NANOS = 100_000;
+    private static final int PAYING_FINDS = 8; // so many saved wakeups pay for one moment awake in vain
     private static final int MOST_SLEEPS = 63;
     private static final long SLOW_YIELD_NANOS = 2_000_000; // about a time slice of the operating system
     private static final long LONGEST_REST_NANOS = 1_000_000_000;
 
     private int sleepsBetween = MOST_SLEEPS; // two tries
     private int sleeps; // since the last try
+    private int finds; // since the last try in vain
     private boolean isTrying;
     private long tryUntilNanos;
     private long restUntilNanos;
@@ -25,8 +27,9 @@ final class Polling {
     boolean staysAwake(long nowNanos) {
         if (isTrying && nowNanos - tryUntilNanos >= 0) {
             isTrying = false;
-            sleepsBetween = Math.min(2 * sleepsBetween + 1, MOST_SLEEPS);
-        } else if (!isTrying && nowNanos - restUntilNanos >= 0 && sleeps++ >= sleepsBetween) {
+            sleepsBetween = finds == PAYING_FINDS ? 0 : Math.min(2 * sleepsBetween + 1, MOST_SLEEPS);
+            finds = 0;
+        } else if (!isTrying && nowNanos - restUntilNanos >= 0 && (finds > 0 || sleeps++ >= sleepsBetween)) {
             isTrying = true;
             sleeps = 0;
             tryUntilNanos = nowNanos + AWAKE_NANOS;
@@ -36,7 +39,7 @@ final class Polling {
 
     /** The loop has work again. */
     void found() {
-        if (isTrying) sleepsBetween /= 2;
+        if (isTrying && finds < PAYING_FINDS) finds++;
         isTrying = false;
     }
 

@@ -38,6 +38,17 @@ class PollingTest {
     }
 
     @Test
+    void shortBurstsKeepNoLoopAwake() {
+        long pausesAwakeNanos = 0;
+        for (int i = 0; i < 1_000; i++) {
+            work(3, 10_000);
+            work(1, 1_000_000);
+            pausesAwakeNanos += awakeNanos;
+        }
+        assertThat(pausesAwakeNanos / 4_000).isLessThan(2_000);
+    }
+
+    @Test
     void aLoopSleepsBesideAThreadThatComputes() {
         work(200, 50_000);
         polling.yielded(nowNanos - 3_000_000, nowNanos);
