@@ -20,6 +20,15 @@ import picocli.CommandLine.ParseResult;
 public final class AgentCommand implements Callable<Integer> {
     public static final String NAME = "agent";
 
+    /** The settings that have an option of their own, by that option. */
+    private static final Map<String, String> SETTINGS = Map.of(
+            "--name", "name",
+            "--cluster", "cluster",
+            "--bind", "bind",
+            "--join", "join",
+            "--http", "http.address",
+            "--dns", "dns.address");
+
     private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
 
     private AgentCommand() {}
@@ -80,7 +89,7 @@ public final class AgentCommand implements Callable<Integer> {
         ParseResult given = spec.commandLine().getParseResult();
         Output output = new Output(given);
         Map<String, Object> options = new HashMap<>();
-        AgentProcess.SETTINGS.forEach((option, setting) -> {
+        SETTINGS.forEach((option, setting) -> {
             if (given.hasMatchedOption(option)) options.put(setting, given.matchedOptionValue(option, ""));
         });
         String keyFile = given.matchedOptionValue("--key-file", null);
@@ -101,7 +110,7 @@ public final class AgentCommand implements Callable<Integer> {
             return output.show(all, page.table("Settings", List.of("name", "value", "from"), rows), true);
         }
         Agent agent = output.checked(() -> Agent.start(settings));
-        AgentProcess.serve(agent, settings, sources, output::printLine, output::complain);
+        AgentProcess.serve(agent, settings, sources, output);
         return ExitCode.DONE;
     }
 }

@@ -65,7 +65,7 @@ final class NodeApi implements HttpApi.Part {
                 if (!request.method.equals("POST")) yield null;
                 long began = System.nanoTime();
                 Topic.Publication message =
-                        node.topic(request.rest(2)).publish(request.body()).get(10, TimeUnit.SECONDS);
+                        node.topic(name(request)).publish(request.body()).get(10, TimeUnit.SECONDS);
                 if (!request.has("delivery")) yield Answer.EMPTY;
                 Topic.Delivery delivery = message.awaitDelivered().get(1, TimeUnit.MINUTES);
                 yield Answer.json(object(
@@ -76,7 +76,7 @@ final class NodeApi implements HttpApi.Part {
             case "queries" -> {
                 if (!request.method.equals("POST")) yield null;
                 Query.Result result =
-                        node.query(request.rest(2)).with(request.body()).ask().get(1, TimeUnit.MINUTES);
+                        node.query(name(request)).with(request.body()).ask().get(1, TimeUnit.MINUTES);
                 yield Answer.json(object(
                         "asked", result.asked(),
                         "acknowledged", result.acknowledged(),
@@ -155,6 +155,13 @@ final class NodeApi implements HttpApi.Part {
     private List<View> views() {
         return View.merged(Agents.ask(
                 node, VIEW, new byte[0], (answer, at) -> View.of(answer.member(), Json.readTexts(answer.bytes()))));
+    }
+
+    /** The name of a topic or a query. */
+    private static String name(Request request) {
+        String name = request.rest(2);
+        if (name.isEmpty()) throw new Refusal(400, "the path lacks a name at its end");
+        return name;
     }
 
     private Answer why(String name) {
