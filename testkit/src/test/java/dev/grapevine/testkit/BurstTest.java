@@ -3,27 +3,92 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
+/** The members that pass on the most messages die in the middle of a burst. */
 class BurstTest {
+    private static final int NODES = 50;
+    private static final int PUBLISHER = 3;
+    private static final int VICTIMS = 3;
     private static final int MESSAGES = 500;
-    private static final int SURVIVORS = 47;
 
-    @GrapevineTest(nodes = 50, seeds = 4)
+    /** Unless its flow broke off, a node waits at least this long before it requests an announced message. */
+    private static final Duration USUAL_WAIT = Duration.ofMillis(400);
+
+    /** Nothing else is lost here, since a lost announcement or request would add a wait of its own. */
+    @GrapevineTest(nodes = NODES, seeds = 4)
     void branchesBelowKilledMembersDoNotWaitForAVerdict(SimulatedCluster cluster) {
+        int[] delivered = subscribe(cluster);
+        Duration[] killed = new Duration[1];
+        List<Integer> survivors = burst(cluster, victim -> {
+            cluster.powerOff(victim); // a refused connection would bring the verdict at once
+            killed[0] = cluster.now();
+        });
+        int wellPastTheKill = MESSAGES * 3 / 4;
+        assertThat(survivors)
+                .as("a branch is cut off")
+                .anyMatch(node -> node != PUBLISHER && delivered[node] <= MESSAGES / 2);
+
+        cluster.runFor(killed[0].plus(USUAL_WAIT).minus(cluster.now()));
+        assertThat(cluster.up()).as("no verdict yet").allMatch(node -> node.liveMembers() == cluster.size());
+        assertThat(survivors).as("every branch flows again").allMatch(node -> delivered[node] > wellPastTheKill);
+
         cluster.runFor(Duration.ofSeconds(5));
-        AtomicInteger delivered = new AtomicInteger();
-        for (int i = 0; i < SURVIVORS; i++)
-            cluster.node(i).topic("t").subscribe(message -> delivered.incrementAndGet());
+        assertThat(survivors).allMatch(node -> delivered[node] == MESSAGES);
+    }
+
+    @GrapevineTest(nodes = NODES, seeds = 4)
+    void survivorsGetEveryMessageAlsoIfPacketsAreLost(SimulatedCluster cluster) {
+        int[] delivered = subscribe(cluster);
         cluster.loss(0.05);
-        for (int i = 0; i < MESSAGES; i++) {
-            if (i == MESSAGES / 2) for (int victim = SURVIVORS; victim < 50; victim++) cluster.crash(victim);
-            cluster.node(3).topic("t").publish(new byte[128]);
+        List<Integer> survivors = burst(cluster, cluster::crash);
+        cluster.runFor(Duration.ofSeconds(5));
+        assertThat(survivors).allMatch(node -> delivered[node] == MESSAGES);
+    }
+
+    /** Returns the counts of delivered messages, by node. */
+    private static int[] subscribe(SimulatedCluster cluster) {
+        cluster.runFor(Duration.ofSeconds(5));
+        int[] delivered = new int[cluster.size()];
+        for (int i = 0; i < cluster.size(); i++) {
+            int node = i;
+            cluster.node(node).topic("t").subscribe(message -> delivered[node]++);
+        }
+        return delivered;
+    }
+
+    /** Publishes all messages and kills the busiest members halfway. Returns the survivors. */
+    private static List<Integer> burst(SimulatedCluster cluster, IntConsumer kill) {
+        List<Integer> survivors =
+                new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
+        long[] before = bytesSent(cluster);
+        publishHalf(cluster);
+        long[] after = bytesSent(cluster);
+        List<Integer> victims = survivors.stream()
+                .filter(node -> node != PUBLISHER)
+                .sorted(Comparator.comparingLong(node -> before[node] - after[node]))
+                .limit(VICTIMS)
+                .toList();
+        victims.forEach(kill::accept);
+        survivors.removeAll(victims);
+        publishHalf(cluster);
+        return survivors;
+    }
+
+    private static void publishHalf(SimulatedCluster cluster) {
+        for (int i = 0; i < MESSAGES / 2; i++) {
+            cluster.node(PUBLISHER).topic("t").publish(new byte[128]);
             if (i % 4 == 3) cluster.runFor(Duration.ofMillis(1));
         }
-        cluster.runFor(Duration.ofMillis(300));
-        assertThat(delivered).hasValueGreaterThan(SURVIVORS * MESSAGES * 99 / 100);
-        cluster.runFor(Duration.ofSeconds(5));
-        assertThat(delivered).hasValue(SURVIVORS * MESSAGES);
+    }
+
+    private static long[] bytesSent(SimulatedCluster cluster) {
+        return cluster.simulation().hosts().stream()
+                .mapToLong(host -> host.traffic().bytesSent())
+                .toArray();
     }
 }
