@@ -137,8 +137,8 @@ final class Self {
             if (other != null && other.isLive()) contest(other, from);
         } else if (claim == null || status != Status.ALIVE) {
             if (incarnation < self.incarnation()) return;
-            // If both nodes list each other as failed, the network between them was at fault, not their health.
-            boolean mutual = !turn.health.isRestrained() && hasFailed(from.address());
+            // If both sides list each other as failed, the network between them was at fault, not their health.
+            boolean mutual = !turn.health.isRestrained() && sawOtherSideFail(from.address());
             if (!mutual && turn.health.staysOut(incarnation, status)) return;
             if (status == Status.SUSPECT || status == Status.FAILED && !mutual) turn.health.worse(1);
             announce(turn.self.member.outbidding(incarnation));
@@ -162,19 +162,27 @@ final class Self {
     }
 
     /**
-     * Whether this node has listed the member at that address as failed, now or lately, and others agreed. A node that is
-     * ill itself finds nobody who agrees.
+     * Whether this node has seen the other side of a partition fail, now or lately, and others agreed. A node that is ill
+     * itself finds nobody who agrees.
+     *
+     * <p>A short partition ends before all of the other side have failed here, and any member may bring the claim. So
+     * besides the {@code sender}, a member counts that this node could not reach itself and that has returned. Hearsay
+     * about such members does not count, or sick nodes would excuse each other.
      */
-    private boolean hasFailed(Address address) {
+    private boolean sawOtherSideFail(Address sender) {
         long since = turn.epochMillis(turn.nowNanos - MUTUAL_PERIODS * turn.settings.probeNanos());
         for (int i = 0; i < turn.table.size(); i++) {
             Member member = turn.table.member(i);
             ArrayDeque<Evidence> history = turn.table.history(i);
-            if (history == null || !member.address().equals(address)) continue;
-            for (Evidence each : history)
-                if (each.status() == Status.FAILED
-                        && (member.status() == Status.FAILED || each.atMillis() >= since)
-                        && !(each.confirmers().isEmpty() && each.source().equals(turn.selfName()))) return true;
+            if (history == null) continue;
+            for (Evidence each : history) {
+                if (each.status() != Status.FAILED) continue;
+                if (member.status() != Status.FAILED && each.atMillis() < since) continue;
+                boolean accused = each.source().equals(turn.selfName());
+                if (accused && each.confirmers().isEmpty()) continue;
+                if (member.address().equals(sender)) return true;
+                if (member.isLive() && (accused || each.confirmers().contains(turn.selfName()))) return true;
+            }
         }
         return false;
     }

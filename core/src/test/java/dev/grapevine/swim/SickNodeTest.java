@@ -20,6 +20,8 @@ import dev.grapevine.swim.Message.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a node that is in trouble itself, and how others treat its accusations. */
 class SickNodeTest {
@@ -189,6 +191,21 @@ class SickNodeTest {
                     1,
                     new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
         assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(10);
+    }
+
+    @ParameterizedTest(name = "confirmed by {0}, returns {1}: refutes {2} of 3")
+    @CsvSource({"n0, true, 3", "n2, true, 2", "n0, false, 2"})
+    void onlyAMemberThatThisNodeMissedItselfAndThatReturnedShowsAPartition(
+            String confirmer, boolean returns, int refuted) {
+        know(1, 2, 3, 4);
+        receive(3, failed(4, "n3", confirmer));
+        assertThat(status(4)).isEqualTo(Status.FAILED);
+        if (returns) receive(4, new Update.Alive(member(4, 1000, 1, Status.ALIVE), 0));
+        for (int fall = 0; fall < 3; fall++) {
+            until(5 * (fall + 1) * SECOND); // without answers
+            receive(1, new Message.Known(node.self().as(Status.FAILED, fall)));
+        }
+        assertThat(node.self().incarnation()).isEqualTo(refuted);
     }
 
     /** Lets time pass while all members but failed ones answer probes. */

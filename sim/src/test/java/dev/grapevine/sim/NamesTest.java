@@ -1,6 +1,7 @@
 package dev.grapevine.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
@@ -27,8 +28,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class NamesTest {
     private static final int NODES = 5;
+    private static final long SEED = 11;
 
-    private final Simulation sim = Simulation.of(2);
+    private Simulation sim = Simulation.of(SEED);
 
     private static MachineFactory named(String name) {
         return start -> machine(name, start, start.address());
@@ -51,6 +53,15 @@ class NamesTest {
     @ParameterizedTest(name = "cut off for {0} s, five times, with {1} s between")
     @CsvSource({"4, 4", "8, 4", "8, 8", "15, 5"})
     void aPartitionThatComesAndGoesKeepsNobodyOut(int offSeconds, int onSeconds) {
+        for (long seed = SEED; seed < SEED + 10; seed++) {
+            sim = Simulation.of(seed);
+            assertThatCode(() -> flap(offSeconds, onSeconds))
+                    .as("seed %d", seed)
+                    .doesNotThrowAnyException();
+        }
+    }
+
+    private void flap(int offSeconds, int onSeconds) {
         cluster();
         Cut cut = new Cut.Groups(new int[] {0, 0, 0, 1, 1});
         for (int i = 0; i < 5; i++) {
