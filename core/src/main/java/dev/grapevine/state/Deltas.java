@@ -52,7 +52,7 @@ final class Deltas {
      * requested updates.
      */
     void offer(Address to, Map<Long, Long> gives) {
-        if (2 * replica.budget.left(replica.nowNanos) > replica.budget.most()) serve(to, gives);
+        if (hasSpareBytes()) serve(to, gives);
         else if (owed.isEmpty()) replica.scuttlebutt.sendDigest(to, gives.keySet());
     }
 
@@ -74,7 +74,7 @@ final class Deltas {
         boolean fits = packer.pack(wanted, Math.min(replica.budget.left(replica.nowNanos), BULK_BYTES));
         boolean inOrder = packer.packed().size() > DeltaPacker.MANY;
         for (StateMessage delta : packer.packed()) replica.send(to, delta, inOrder);
-        replica.flow.exchanged(!fits);
+        replica.flow.exchanged(replica.nowNanos, !fits);
     }
 
     /**
@@ -98,8 +98,7 @@ final class Deltas {
         }
         if (replica.members.others().isEmpty()) return false;
         // When bytes are short, exchanges are cheaper: they skip what has been overwritten.
-        if (news.isEmpty() || !isSmall || 2 * replica.budget.left(replica.nowNanos) < replica.budget.most())
-            return false;
+        if (news.isEmpty() || !isSmall || !hasSpareBytes()) return false;
         DeltaPacker packer = new DeltaPacker(store, replica.datagramBytes - RELAY_BYTES, true);
         if (!packer.pack(news, replica.datagramBytes) || packer.packed().size() > 1) return false;
         replica.sendToAll(packer.packed().getFirst());
@@ -109,6 +108,11 @@ final class Deltas {
     /** Fewest bytes worth sending: a shorter delta costs the receiver a comparison to request the rest. */
     long quantum() {
         return Math.min(replica.datagramBytes, (long) (replica.budget.most() / 2));
+    }
+
+    /** Whether more than half of the budget is left. */
+    boolean hasSpareBytes() {
+        return 2 * replica.budget.left(replica.nowNanos) > replica.budget.most();
     }
 
     boolean isShort() {

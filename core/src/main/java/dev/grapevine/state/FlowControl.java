@@ -4,28 +4,36 @@ package dev.grapevine.state;
  * Limits how fast a node may write, so that gossip keeps up (van Renesse et al., "Efficient Reconciliation and Flow
  * Control for Anti-Entropy Protocols", LADIS 2008, §5). Two nodes that exchange state share their combined rate
  * according to demand. Repeated exchanges that overflow their budget lower the rate by a quarter; others raise it by a
- * step.
+ * step. Unlike in the paper, nodes that agree exchange nothing. So calm periods raise the rate too.
  */
 final class FlowControl {
     private static final int IN_A_ROW = 3;
     private static final int CONGESTED = 20;
+    private static final int PAUSE = 10; // periods; peers that are behind may be silent for a few
     private static final double DECREASE = 0.75;
     private static final double STEP = 0.2 / 100; // the paper's 0.2 at its largest rate of 100
 
     private final double most;
+    private final long periodNanos;
     private double allowed;
     private double demand;
     private double tokens;
     private long refilledNanos;
     private long writesSinceNanos;
+    private long calmFromNanos; // when the next calm period begins
     private int writes;
     private int overflows;
     private int fits;
-    private int congested; // exchanges that must fit before the rate may exceed the demand
+    private boolean isOverflowing; // no exchange has fitted and no period was calm since the last decrease
+    private int congested; // exchanges that fit or calm periods, before the rate may exceed the demand
 
-    /** @param most updates a second, {@code > 0}; also the rate at the start */
-    FlowControl(double most) {
+    /**
+     * @param most updates a second, {@code > 0}; also the rate at the start
+     * @param periodNanos between exchanges, {@code > 0}
+     */
+    FlowControl(double most, long periodNanos) {
         this.most = most;
+        this.periodNanos = periodNanos;
         allowed = most;
         tokens = burst();
     }
@@ -64,9 +72,9 @@ final class FlowControl {
         return true;
     }
 
-    /** When the next write may be made, after {@link #take} returned false. */
+    /** When to try again after {@link #take} returned false. The rate may rise, so that is within a period. */
     long nextNanos() {
-        return refilledNanos + (long) Math.ceil((1 - tokens) * 1e9 / allowed) + 1;
+        return refilledNanos + Math.min(periodNanos, (long) Math.ceil((1 - tokens) * 1e9 / allowed) + 1);
     }
 
     /** Shares the combined rate with a peer and returns the peer's new rate. */
@@ -85,16 +93,35 @@ final class FlowControl {
     void agreed(double rate) {
         // While exchanges overflow, a rate above the demand would hide that the demand must fall.
         double limit = congested > 0 ? Math.max(demand, Math.min(1, most)) : most;
+        // Calm peers have rate to give away, but this node could not send the updates.
+        if (isOverflowing) limit = Math.min(limit, allowed);
         allowed = Math.clamp(rate, Math.min(0.1, most), Math.min(most, limit));
     }
 
+    /**
+     * Time has passed. Periods are calm once bytes have been to spare and nothing has overflowed for a while. Each one
+     * undoes a decrease and adds a step.
+     */
+    void passed(long nowNanos, boolean hasSpareBytes) {
+        if (!hasSpareBytes) calmFromNanos = nowNanos + PAUSE * periodNanos;
+        long periods = (nowNanos - calmFromNanos) / periodNanos;
+        if (periods <= 0) return;
+        calmFromNanos += periods * periodNanos;
+        isOverflowing = false;
+        congested = (int) Math.max(0, congested - periods);
+        agreed((allowed + most * STEP) / StrictMath.pow(DECREASE, (double) periods));
+    }
+
     /** An exchange ended; {@code overflow} if the budget cut it short. */
-    void exchanged(boolean overflow) {
+    void exchanged(long nowNanos, boolean overflow) {
+        if (overflow) calmFromNanos = nowNanos + PAUSE * periodNanos;
+        else isOverflowing = false;
         overflows = overflow ? overflows + 1 : 0;
         fits = overflow ? 0 : fits + 1;
         if (congested > 0 && !overflow) congested--;
         if (overflows >= IN_A_ROW) {
             congested = CONGESTED;
+            isOverflowing = true;
             agreed(Math.min(allowed, Math.max(demand, 0.1)) * DECREASE);
             overflows = 0;
         }

@@ -108,7 +108,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         facts = new Origin(name, generation, false);
         shared = new Origin(name, generation, true);
         budget = new ByteBudget(settings.bytesPerSecond(), settings.periodNanos());
-        flow = new FlowControl(settings.updatesPerSecond());
+        flow = new FlowControl(settings.updatesPerSecond(), settings.periodNanos());
         scuttlebutt = new Scuttlebutt(this);
         deltas = new Deltas(this);
         watches = new Watches(this);
@@ -151,6 +151,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         clock.wallClock(moment.epochMillis());
         isSeeking = moment.isSeeking();
         int first = effects.size();
+        flow.passed(nowNanos, deltas.hasSpareBytes());
         look(input, moment);
         switch (input) {
             case Input.Received(Address from, StateMessage message) -> {
