@@ -86,14 +86,13 @@ class ScuttlebuttSettingTest {
         assertThat(seconds.getLast().maxStaleness()).isZero();
     }
 
-    // Flow control slows the writers down to the budget (about 5000 of 5440 requested writes are made). So updates
-    // arrive some seconds late, and all have arrived soon after the last write.
+    // Updates arrive some seconds late, and all have arrived soon after the last write.
     @Test
     void writesArriveSlowlyIfTheBudgetIsTooSmall() {
-        List<Second> seconds = run(NODES, 4096, 1, 150);
+        List<Second> seconds = run(NODES, 2048, 1, 150);
         double mean = 0;
         for (Second each : seconds.subList(10, 120)) mean += each.meanStaleness() / 110;
-        assertThat(mean).isLessThan(8);
+        assertThat(mean).isBetween(1.0, 8.0);
         assertThat(seconds.getLast().staleShare()).isZero();
     }
 }
