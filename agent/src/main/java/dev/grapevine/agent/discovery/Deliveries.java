@@ -10,8 +10,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicEvent.Delivered;
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +98,19 @@ final class Deliveries {
                     "millis",
                     Math.max(0, askedNanos - publishedNanos - arrival.agoNanos()) / 1e6);
         });
-        found.sort(Comparator.comparing(each -> (Double) each.get("millis")));
+        // The times are estimates, so a member might seem to have had the message before its sender.
+        found.sort(Comparator.comparing(each -> (Integer) each.get("hops")));
+        Map<Object, Double> had = new HashMap<>();
+        for (Map<String, Object> each : found) {
+            double millis = Math.max(millis(each), had.getOrDefault(each.get("from"), 0.0));
+            each.put("millis", millis);
+            had.put(each.get("member"), millis);
+        }
+        found.sort(Comparator.comparing(Deliveries::millis));
         return found;
+    }
+
+    private static double millis(Map<String, Object> arrival) {
+        return (Double) Objects.requireNonNull(arrival.get("millis"));
     }
 }

@@ -44,6 +44,6 @@ class DetectionTablesTest {
         String[] words = "sim verify --quick --only swim".split(" ");
         assertThat(Main.run(new PrintWriter(out), new PrintWriter(new StringWriter()), words))
                 .isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("1.5301", "1.4896", "3 of 3 figures within 4 standard errors");
+        assertThat(out.toString()).contains("1.5301", "1.1807", "3 of 3 figures within 4 standard errors");
     }
 }
