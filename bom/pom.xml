@@ -14,7 +14,6 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sweep</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId><version>${project.version}</version></dependency>
