@@ -10,7 +10,10 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Proxy;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -56,7 +59,8 @@ final class HttpCheck {
         URI uri = first;
         String method = CheckSpec.isSet(spec.method()) ? String.valueOf(spec.method()) : "GET";
         Reply reply = askInTime(uri, method);
-        for (int i = 0; i < MOST_REDIRECTS && REDIRECTS.contains(reply.status()) && reply.location() != null; i++) {
+        int most = Boolean.TRUE.equals(spec.disableRedirects()) ? 0 : MOST_REDIRECTS;
+        for (int i = 0; i < most && REDIRECTS.contains(reply.status()) && reply.location() != null; i++) {
             URI next = uri.resolve(reply.location());
             if (isSecure(uri) && !isSecure(next)) break;
             uri = next;
@@ -72,13 +76,28 @@ final class HttpCheck {
         return "https".equalsIgnoreCase(uri.getScheme());
     }
 
+    /** A URI knows no host with an underscore, as containers often have, and servers refuse a path that is not ASCII. */
+    static URL url(URI uri) throws IOException {
+        if (uri.getRawAuthority() != null && (isSecure(uri) || "http".equalsIgnoreCase(uri.getScheme()))) {
+            URL url = URI.create(uri.toASCIIString()).toURL();
+            if (!url.getHost().isEmpty()) return url;
+        }
+        throw new IOException(uri + " is no address like http://127.0.0.1:8080/health");
+    }
+
+    /** The header for the {@code user:password} of an address (RFC 7617). */
+    private static String basic(String userInfo) {
+        String plain = URLDecoder.decode(userInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
+        byte[] pair = (plain.contains(":") ? plain : plain + ":").getBytes(StandardCharsets.UTF_8);
+        return "Basic " + Base64.getEncoder().encodeToString(pair);
+    }
+
     /** The client's own timeouts begin anew with each byte. An interrupt of a virtual thread closes its socket. */
     private Reply askInTime(URI uri, String method) throws IOException, InterruptedException {
-        if (uri.getHost() == null || !(isSecure(uri) || "http".equalsIgnoreCase(uri.getScheme())))
-            throw new IOException(uri + " is no address like http://127.0.0.1:8080/health");
-        InetAddress.getAllByName(
-                uri.getHost()); // the JDK keeps the result: a lookup blocks the thread below a virtual one
-        FutureTask<Reply> reply = new FutureTask<>(() -> ask(uri, method));
+        URL url = url(uri);
+        // The JDK keeps the result: a lookup blocks the thread below a virtual one.
+        InetAddress.getAllByName(url.getHost());
+        FutureTask<Reply> reply = new FutureTask<>(() -> ask(url, method));
         Thread.ofVirtual().start(reply);
         try {
             return reply.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -91,8 +110,12 @@ final class HttpCheck {
         }
     }
 
-    private Reply ask(URI uri, String method) throws IOException {
-        HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+    private boolean hasHeader(String name) {
+        return spec.header() != null && spec.header().keySet().stream().anyMatch(name::equalsIgnoreCase);
+    }
+
+    private Reply ask(URL url, String method) throws IOException {
+        HttpURLConnection connection = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
         try {
             if (Boolean.TRUE.equals(spec.tlsSkipVerify()) && connection instanceof HttpsURLConnection secure)
                 secure.setSSLSocketFactory(Unverified.SOCKETS);
@@ -100,10 +123,13 @@ final class HttpCheck {
             connection.setRequestMethod(method);
             connection.setRequestProperty("User-Agent", "Grapevine Health Check");
             // Headers may hold secrets, which are not for the host that a redirect names.
-            if (spec.header() != null && uri.getHost().equalsIgnoreCase(first.getHost()))
+            if (spec.header() != null
+                    && url.getHost().equalsIgnoreCase(url(first).getHost()))
                 spec.header()
                         .forEach((name, values) ->
                                 Json.orEmpty(values).forEach(value -> connection.addRequestProperty(name, value)));
+            if (url.getUserInfo() != null && !hasHeader("Authorization"))
+                connection.setRequestProperty("Authorization", basic(url.getUserInfo()));
             if (method.equals("POST") || method.equals("PUT")) {
                 connection.setDoOutput(true);
                 if (spec.body() != null)

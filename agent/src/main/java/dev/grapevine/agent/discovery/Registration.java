@@ -42,6 +42,7 @@ record Registration(
             @Nullable Map<String, List<String>> header,
             @Nullable String body,
             @Nullable Boolean tlsSkipVerify,
+            @Nullable Boolean disableRedirects,
             @Nullable String tcp,
             @Nullable List<String> args,
             @Nullable String script,

@@ -12,6 +12,7 @@ import dev.grapevine.agent.discovery.Registration.CheckSpec;
 import dev.grapevine.agent.web.Records;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ class HttpCheckTest {
 
     HttpCheckTest() throws IOException {
         server.createContext("/", HttpCheckTest::echo);
+        server.createContext("/seen", HttpCheckTest::seen);
         server.start();
     }
 
@@ -47,13 +49,25 @@ class HttpCheckTest {
         }
     }
 
+    private static void seen(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String text = exchange.getRequestURI().getRawPath() + " "
+                    + exchange.getRequestHeaders().get("Authorization");
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(text.getBytes(UTF_8));
+        }
+    }
+
     private Result run(String method, String path) throws Exception {
-        Map<String, Object> fields = new HashMap<>(Map.of("Method", method, "Body", "b", "Timeout", "1m"));
-        fields.put("Header", Map.of("Secret", List.of("s")));
-        fields.put(
-                "HTTP",
-                ("http://127.0.0.1:PORT" + path)
-                        .replace("PORT", "" + server.getAddress().getPort()));
+        return run(
+                "http://127.0.0.1:PORT" + path,
+                Map.of("Method", method, "Body", "b", "Header", Map.of("Secret", List.of("s"))));
+    }
+
+    private Result run(String address, Map<String, Object> others) throws Exception {
+        Map<String, Object> fields = new HashMap<>(others);
+        fields.put("Timeout", "1m");
+        fields.put("HTTP", address.replace("PORT", "" + server.getAddress().getPort()));
         return new HttpCheck(Records.STRICT.from(fields, CheckSpec.class)).run();
     }
 
@@ -69,6 +83,35 @@ class HttpCheckTest {
             """)
     void theLastAnswerDecides(String method, String path, Health health, String output) throws Exception {
         assertThat(run(method, path)).isEqualTo(new Result(health, output));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            http://127.0.0.1:PORT/seen/grün,                           /seen/gr%C3%BCn null
+            http://u:p+%40@127.0.0.1:PORT/seen,                        /seen [Basic dTpwK0A=]
+            http://u:p@127.0.0.1:PORT/302?/seen,                       /seen [Basic dTpw]
+            http://u:p@127.0.0.1:PORT/302?http://localhost:PORT/seen,  /seen null
+            """)
+    void theServerGetsWhatTheAddressSays(String address, String seen) throws Exception {
+        assertThat(run(address, Map.of()).output()).isEqualTo("HTTP 200 " + seen);
+    }
+
+    @Test
+    void aHeaderComesBeforeThePasswordOfTheAddress() throws Exception {
+        Map<String, Object> header = Map.of("Header", Map.of("authorization", List.of("Bearer t")));
+        assertThat(run("http://u:p@127.0.0.1:PORT/seen", header).output()).isEqualTo("HTTP 200 /seen [Bearer t]");
+    }
+
+    @Test
+    void aHostMayHaveAnUnderscore() throws Exception {
+        URI address = URI.create("http://shop_web_1:8080/health");
+        assertThat(HttpCheck.url(address).getHost()).isEqualTo("shop_web_1");
+    }
+
+    @Test
+    void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {
+        assertThat(run("http://127.0.0.1:PORT/302?/200", Map.of("DisableRedirects", true)))
+                .isEqualTo(new Result(Health.CRITICAL, "HTTP 302 GET null"));
     }
 
     @Test
