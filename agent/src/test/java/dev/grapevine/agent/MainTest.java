@@ -47,6 +47,7 @@ class MainTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "tap serf --version, 0, on Java",
+        "agent --version, 0, on Java",
         "tap --help, 0, Examples:",
         "members --help, 0, 127.0.0.1:7946",
         "tap serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",

@@ -48,6 +48,10 @@ public final class AgentCommand implements Callable<Integer> {
                         .usageHelp(true)
                         .description("Show this help message and exit.")
                         .build())
+                .addOption(OptionSpec.builder("-V", "--version")
+                        .versionHelp(true)
+                        .description("Print version information and exit.")
+                        .build())
                 .addOption(text("--name", "NAME", "Unique in the cluster (default: this host's name)."))
                 .addOption(text("--cluster", "NAME", "The cluster's name (default: default)."))
                 .addOption(text(
