@@ -63,8 +63,8 @@ final class SweepPage {
         if (best.mean(0) > base.mean(0) * (1 - CLOSE)) {
             Optional<Point> cheap = Point.cheapest(points, base.mean(0) * (1 + CLOSE), base);
             if (cheap.isEmpty() || cheap.get().mean(1) > base.mean(1) * (1 - CLOSE))
-                return "keep the defaults. Nothing else was faster for the same price, or cheaper at the same speed: "
-                        + figures(base, null) + ".";
+                return "keep the defaults. Without more mistakes, nothing was faster for the same price,"
+                        + " or cheaper at the same speed: " + figures(base, null) + ".";
             best = cheap.get();
         }
         return "set " + Point.words(best.choices()) + ": " + figures(best, base) + ".";

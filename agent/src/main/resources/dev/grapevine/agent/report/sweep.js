@@ -64,8 +64,9 @@ window.sweep = (place, data) => {
     const ticks = most => { const raw = most / 5, unit = 10 ** Math.floor(Math.log10(raw)), step = unit * [1, 2, 5, 10].find(f => f * unit >= raw);
       return Array.from({ length: Math.floor(most / step) + 1 }, (none, i) => i * step); };
     const escaped = text => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
-    let svg = `<p>Each dot is a combination of settings; its lines show the spread over the seeds. Lower and further left is better.</p>
-<p class="key"><i style="background:var(--a)"></i>nothing beats it<i style="background:var(--dim)"></i>others<i style="background:var(--b)"></i>the defaults</p>
+    let svg = `<p>Each dot is a combination of settings; its lines show the spread over the seeds. Lower and further left is better.
+The drawing leaves out mistakes: the table has them.</p>
+<p class="key"><i style="background:var(--a)"></i>nothing is faster and cheaper<i style="background:var(--dim)"></i>others<i style="background:var(--b)"></i>the defaults</p>
 <svg width="${width}" height="${height}" role="img" aria-label="speed against cost">`;
     for (const t of ticks(mostX)) svg += `<line x1="${X(t)}" x2="${X(t)}" y1="${top}" y2="${height - bottom}" stroke="var(--line)"/><text x="${X(t)}" y="${height - bottom + 16}" text-anchor="middle">${number(t)}</text>`;
     for (const t of ticks(mostY)) svg += `<line x1="${left}" x2="${width - right}" y1="${Y(t)}" y2="${Y(t)}" stroke="var(--line)"/><text x="${left - 6}" y="${Y(t) + 4}" text-anchor="end">${number(t)}</text>`;
