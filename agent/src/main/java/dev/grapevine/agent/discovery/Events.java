@@ -15,7 +15,6 @@ import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.Rejoined;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -58,7 +57,7 @@ final class Events implements HttpApi.Part {
     }
 
     private void now(String type, String kind, String subject, String sentence) {
-        stream.publish(type, new Happened(Instant.now().toString(), kind, subject, sentence, List.of()));
+        stream.publish(type, new Happened(Happened.now(), kind, subject, sentence, List.of()));
     }
 
     private void changed(MemberChanged change) {
@@ -104,7 +103,7 @@ final class Events implements HttpApi.Part {
         stream.publish(
                 "event",
                 Happened.userEvent(
-                        Instant.now().toString(),
+                        Happened.now(),
                         String.valueOf(event.name()),
                         payload == null ? "" : new String(Base64.getDecoder().decode(payload), StandardCharsets.UTF_8),
                         "its ID is " + event.id()));

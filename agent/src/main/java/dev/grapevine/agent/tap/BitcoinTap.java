@@ -148,11 +148,7 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
                 case BitcoinEvent.Misbehaved(Address peer, String evidence, int points, int total) -> {
                     if (troubles.size() == MOST_EVENTS) troubles.remove();
                     troubles.add(new Happened(
-                            Instant.now().toString(),
-                            "misbehaved",
-                            peer.toString(),
-                            "it broke a rule",
-                            List.of(evidence)));
+                            Happened.now(), "misbehaved", peer.toString(), "it broke a rule", List.of(evidence)));
                 }
                 default -> {} // the reports have it
             }

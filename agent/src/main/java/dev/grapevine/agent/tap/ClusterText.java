@@ -52,7 +52,7 @@ final class ClusterText {
         page.table("Events", List.of("time", "event", "of", "what happened, and how we know"), rows);
     }
 
-    /** A column for each member that somebody doubts, and a row for each opinion. */
+    /** A row for each member that somebody doubts, and a column for each opinion, as on the page. */
     private static void views(Page page, List<View> views) {
         TreeSet<String> doubted = new TreeSet<>();
         for (View view : views) doubted.addAll(view.doubts().keySet());
@@ -64,17 +64,26 @@ final class ClusterText {
                             : "All " + asked + " members that were asked agree that every member is alive.");
             return;
         }
-        List<String> columns = new ArrayList<>(List.of("members that believe"));
-        columns.addAll(doubted);
-        columns.add("no answer");
+        List<View> opinions =
+                views.stream().filter(view -> view.error().isEmpty()).toList();
+        List<String> columns = new ArrayList<>(List.of("member"));
+        for (View view : opinions) columns.add("for " + some(view.members()));
         List<List<String>> rows = new ArrayList<>();
-        for (View view : views) {
-            List<String> row = new ArrayList<>(List.of(String.join(", ", view.members())));
-            for (String name : doubted)
-                row.add(view.error().isEmpty() ? view.doubts().getOrDefault(name, "alive") : "?");
-            row.add(view.error());
+        for (String name : doubted) {
+            List<String> row = new ArrayList<>(List.of(name));
+            for (View view : opinions) row.add(view.doubts().getOrDefault(name, "alive"));
             rows.add(row);
         }
         page.table("Who believes what of whom", columns, rows);
+        for (View view : views)
+            if (!view.error().isEmpty())
+                page.text(("No answer from " + String.join(", ", view.members()) + ": " + view.error())
+                        .replace('\n', ' '));
+    }
+
+    private static String some(List<String> members) {
+        return members.size() <= 3
+                ? String.join(", ", members)
+                : members.get(0) + ", " + members.get(1) + " and " + (members.size() - 2) + " more";
     }
 }

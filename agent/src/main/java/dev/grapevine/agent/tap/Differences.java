@@ -3,7 +3,6 @@ package dev.grapevine.agent.tap;
 import dev.grapevine.agent.tap.ClusterView.Seen;
 import dev.grapevine.agent.web.Happened;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -74,7 +73,7 @@ final class Differences implements Looks.Look {
     }
 
     private void add(String kind, Seen member, String sentence, List<String> evidence) {
-        events.add(new Happened(Instant.now().toString(), kind, member.name(), sentence, evidence));
+        events.add(new Happened(Happened.now(), kind, member.name(), sentence, evidence));
         if (events.size() > MOST_EVENTS) events.remove();
     }
 }

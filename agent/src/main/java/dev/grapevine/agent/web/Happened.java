@@ -1,5 +1,7 @@
 package dev.grapevine.agent.web;
 
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /**
@@ -12,6 +14,11 @@ import java.util.List;
  * @param evidence how we know, in sentences, oldest first
  */
 public record Happened(String time, String kind, String subject, String sentence, List<String> evidence) {
+    /** The present {@link #time}, in whole milliseconds like that of a verdict. */
+    public static String now() {
+        return Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
+    }
+
     /** An event that a client has sent to all members. */
     public static Happened userEvent(String time, String name, String payload, String evidence) {
         return new Happened(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.tap.ClusterView.Seen;
 import dev.grapevine.agent.web.Happened;
+import dev.grapevine.agent.web.View;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -57,6 +58,15 @@ class ClusterTextTest {
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)
                 .hasSize(1);
+    }
+
+    @Test
+    void eachDoubtedMemberHasARowAsOnThePage() {
+        List<View> views = List.of(
+                View.of("a", Map.of("c", "failed")), View.of("b", Map.of("c", "suspect")), View.silent("c", "refused"));
+        assertThat(printed(new ClusterView("Serf", "10.0.0.1:1", List.of(), views, List.of(), List.of())))
+                .containsPattern("member +for a +for b\\Rc +failed +suspect")
+                .contains("No answer from c: refused");
     }
 
     @Test
