@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
 final class Target {
     private static final int DEFAULT_PORT = 7946;
     private static final int TIMEOUT_MILLIS = 5_000;
+    private static final int CLOSING_MILLIS = 200;
     private static final String KEY_VARIABLE = "GRAPEVINE_KEY";
 
     @Option(
@@ -84,6 +85,11 @@ final class Target {
     private String hungUp(InetSocketAddress address, String otherwise) {
         try (Socket again = new Socket()) {
             again.connect(address, TIMEOUT_MILLIS);
+            // Its port may close a moment after its connections, which resets this one.
+            again.setSoTimeout(CLOSING_MILLIS);
+            again.getInputStream().read();
+            return otherwise;
+        } catch (SocketTimeoutException open) {
             return otherwise;
         } catch (IOException gone) {
             return "nothing listens at " + at + " any more";
