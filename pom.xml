@@ -36,6 +36,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- How many classes of tests run at once. More than one where tests compute on virtual time, or wait for other programs. -->
     <test.processes>1</test.processes>
+    <!-- The highest tier of the JVM's compilers in tests. Tier 4 pays only where tests compute for long. -->
+    <test.tier>1</test.tier>
+    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier}</argLine>
     <jspecify.version>1.0.0</jspecify.version>
     <slf4j.version>2.0.17</slf4j.version>
     <junit.version>6.1.3</junit.version>

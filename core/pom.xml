@@ -5,7 +5,7 @@
   <artifactId>grapevine-core</artifactId>
   <name>Grapevine core</name>
   <description>Gossip protocols and the native wire format, without I/O.</description>
-  <properties><test.processes>2</test.processes></properties>
+  <properties><test.processes>2</test.processes><test.tier>4</test.tier></properties>
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
   </dependencies>

@@ -5,7 +5,7 @@
   <artifactId>grapevine-sim</artifactId>
   <name>Grapevine simulator</name>
   <description>Virtual network, faults, invariants and the array engine.</description>
-  <properties><test.processes>2</test.processes></properties>
+  <properties><test.processes>2</test.processes><test.tier>4</test.tier></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
