@@ -58,7 +58,9 @@ final class Tree {
         }
         // All copies expire with the message, or old news would circulate forever.
         boolean expired = turn.nowNanos - bornNanos >= source.windowNanos();
-        if (expired && payload.asked() && source.guarantee().isReliable()) { // like all before it
+        // Only the sender's word proves a loss. An answer that may have waited for this node is requested again.
+        boolean isGone = payload.ageMillis() * 1_000_000L >= source.windowNanos();
+        if (isGone && payload.asked() && source.guarantee().isReliable()) { // like all before it
             repairs.onGone(from, new TopicMessage.Gone(source, sequence, payload.ageMillis(), 0));
             return null;
         }

@@ -305,6 +305,20 @@ class TopicNetTest {
         }
     }
 
+    /** In its first second, the node cannot tell a message from one that has waited for the whole sleep. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 8, 20})
+    void aMessageThatComesJustAfterAClockWentForwardIsNotLost(int nodes) {
+        start(nodes);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(5 * SECOND);
+        net.drift(2, 2 * HOUR / MS);
+        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        net.run(30 * SECOND);
+        assertThat(lost(2)).isEmpty();
+        assertThat(delivered(2)).hasSize(2);
+    }
+
     @Test
     void aClockThatGoesForwardForGoodHidesNoLoss() {
         start(3);
