@@ -45,10 +45,10 @@ final class Polling {
 
     /**
      * The loop has yielded. If that took long, a thread that computes has had a whole time slice. A loop that sleeps gets
-     * its processor back sooner, so it does not try again for fifty times as long.
+     * its processor back sooner, so it does not try again for ten times as long.
      */
     void yielded(long fromNanos, long toNanos) {
         long nanos = toNanos - fromNanos;
-        if (nanos > SLOW_YIELD_NANOS) restUntilNanos = toNanos + Math.min(50 * nanos, LONGEST_REST_NANOS);
+        if (nanos > SLOW_YIELD_NANOS) restUntilNanos = toNanos + Math.min(10 * nanos, LONGEST_REST_NANOS);
     }
 }

@@ -52,7 +52,7 @@ class PollingTest {
     void aLoopSleepsBesideAThreadThatComputes() {
         work(200, 50_000);
         polling.yielded(nowNanos - 3_000_000, nowNanos);
-        work(2_900, 50_000);
+        work(580, 50_000);
         assertThat(awakeNanos).isZero();
         work(200, 50_000);
         assertThat(awakeNanos).isPositive();
