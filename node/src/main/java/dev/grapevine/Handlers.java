@@ -25,6 +25,8 @@ final class Handlers {
     private static final long AGAIN_NANOS = 50_000_000;
 
     private static final long BRIEF_NANOS = 250_000;
+    // No call counts for more, since a thread that loses its processor makes a brief handler look long.
+    private static final long LONG_NANOS = 1_000_000;
 
     // The machine limits only calls whose callers still wait. Behind a handler that hangs, the others pile up here.
     private static final long MOST_WAITING_BYTES = 128 << 20;
@@ -35,7 +37,7 @@ final class Handlers {
     private final Rings rings;
     private final Map<String, Consumer<? super Call>> handlers = new ConcurrentHashMap<>();
     private final AtomicLong waitingBytes = new AtomicLong();
-    private volatile long usualNanos = 1_000_000; // how long a handler takes, on average
+    private volatile long usualNanos = LONG_NANOS; // how long a handler takes, on average
 
     Handlers(Driver driver, Rings rings) {
         this.driver = driver;
@@ -127,6 +129,7 @@ final class Handlers {
             if (ring != null) ring.endCall(called.key());
         }
         long usual = usualNanos;
-        usualNanos = usual + (driver.nowNanos() - begin - usual) / 16; // an update may get lost
+        long tookNanos = Math.min(driver.nowNanos() - begin, LONG_NANOS);
+        usualNanos = usual + (tookNanos - usual) / 16; // an update may get lost
     }
 }

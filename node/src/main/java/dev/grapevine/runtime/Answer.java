@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,17 +21,17 @@ public final class Answer<T> extends CompletableFuture<T> {
     private static final long FOREVER = Long.MAX_VALUE / 2;
 
     private final Function<Object, ? extends @Nullable T> conversion;
-    private final Runnable help;
+    private final Consumer<BooleanSupplier> help;
     private final AtomicReference<@Nullable Thread> waiting = new AtomicReference<>();
     private volatile @Nullable Object result;
 
     /** @param conversion converts the machine's answer */
     public Answer(Function<Object, ? extends @Nullable T> conversion) {
-        this(conversion, () -> {});
+        this(conversion, hasArrived -> {});
     }
 
-    /** @param help what a thread does first that waits without a limit; it may bring the answer */
-    public Answer(Function<Object, ? extends @Nullable T> conversion, Runnable help) {
+    /** @param help what a thread does before it sleeps without a limit. It can ask whether the answer has arrived */
+    public Answer(Function<Object, ? extends @Nullable T> conversion, Consumer<BooleanSupplier> help) {
         this.conversion = conversion;
         this.help = help;
     }
@@ -62,7 +64,7 @@ public final class Answer<T> extends CompletableFuture<T> {
         Thread self = Thread.currentThread();
         if (isDone() || !waiting.compareAndSet(null, self)) return;
         if (result == null) whenComplete((value, failed) -> LockSupport.unpark(self)); // somebody else may complete it
-        if (result == null && nanos == FOREVER) help.run();
+        if (result == null && nanos == FOREVER) help.accept(() -> result != null);
         long end = System.nanoTime() + nanos;
         for (long left = nanos; result == null && !isDone() && left > 0 && !self.isInterrupted(); ) {
             if (nanos == FOREVER) LockSupport.park(this); // saves the operating system a timer

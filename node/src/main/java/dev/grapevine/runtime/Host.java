@@ -24,6 +24,7 @@ public final class Host implements Driver {
     private final Counters counters;
     private final Address address;
     private final Signal signal;
+    private final Yielding yielding = new Yielding(System::nanoTime, Thread::yield);
     private final AtomicInteger waitingCommands = new AtomicInteger();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final AtomicReference<@Nullable SharedLoops> lender = new AtomicReference<>();
@@ -115,7 +116,7 @@ public final class Host implements Driver {
 
     @Override
     public <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
-        Answer<T> answer = new Answer<>(conversion);
+        Answer<T> answer = new Answer<>(conversion, yielding::until);
         if (!submit(() -> runner.command(command, answer))) answer.completeExceptionally(turnedAway());
         return answer;
     }

@@ -43,12 +43,17 @@ final class Polling {
         isTrying = false;
     }
 
-    /**
-     * The loop has yielded. If that took long, a thread that computes has had a whole time slice. A loop that sleeps gets
-     * its processor back sooner, so it does not try again for ten times as long.
-     */
+    /** The loop has yielded. */
     void yielded(long fromNanos, long toNanos) {
-        long nanos = toNanos - fromNanos;
-        if (nanos > SLOW_YIELD_NANOS) restUntilNanos = toNanos + Math.min(10 * nanos, LONGEST_REST_NANOS);
+        long restNanos = restNanos(toNanos - fromNanos);
+        if (restNanos > 0) restUntilNanos = toNanos + restNanos;
+    }
+
+    /**
+     * How long not to yield again. If a yield took long, a thread that computes has had a whole time slice. A thread that
+     * sleeps gets its processor back sooner.
+     */
+    static long restNanos(long yieldNanos) {
+        return yieldNanos > SLOW_YIELD_NANOS ? Math.min(10 * yieldNanos, LONGEST_REST_NANOS) : 0;
     }
 }

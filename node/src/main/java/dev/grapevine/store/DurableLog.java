@@ -191,7 +191,7 @@ public final class DurableLog implements AutoCloseable {
     /** Completes when all earlier changes are written and forced to disk. Fails if the disk fails. */
     public synchronized CompletableFuture<Void> flush() {
         Function<Object, @Nullable Void> nothing = done -> null;
-        Answer<Void> flush = new Answer<>(nothing, this::help);
+        Answer<Void> flush = new Answer<>(nothing, hasArrived -> help());
         if (closed) flush.completeExceptionally(new IOException(where + " is closed"));
         else waiting.flushes.add(flush);
         flushesEach = appends == 1;

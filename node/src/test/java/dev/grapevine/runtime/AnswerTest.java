@@ -40,8 +40,8 @@ class AnswerTest {
     @Test
     void aThreadThatWaitsWithoutALimitHelpsFirst() {
         AtomicReference<Answer<Thread>> asked = new AtomicReference<>();
-        asked.set(
-                new Answer<>(result -> Thread.currentThread(), () -> asked.get().arrived("done", NEVER)));
+        asked.set(new Answer<>(
+                result -> Thread.currentThread(), hasArrived -> asked.get().arrived("done", NEVER)));
         assertThat(asked.get().join()).isSameAs(Thread.currentThread());
     }
 
