@@ -21,15 +21,17 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class CallBench {
     private static final int BYTES = 1024;
-    private static final int ROUNDS = 5;
+    private static final int ROUNDS = 21; // many short turns, so that all libraries meet the same noise
+    private static final int WARM_UP_ROUNDS = 3;
+    private static final double WARM_UP_SECONDS = 2;
 
     private record Figures(double perSecond, double medianMicros, double p99Micros, double cpuMicros) {}
 
     private CallBench() {}
 
-    /** Arguments: seconds of a turn (2), threads of a member (4), numbers of members (2,5,10), then libraries (all). */
+    /** Arguments: seconds of a turn (0.5), threads of a member (4), numbers of members (2,5,10), then libraries (all). */
     public static void main(String[] arguments) throws Exception {
-        double seconds = arguments.length > 0 ? Double.parseDouble(arguments[0]) : 2;
+        double seconds = arguments.length > 0 ? Double.parseDouble(arguments[0]) : 0.5;
         int threads = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4;
         String[] sizes = (arguments.length > 2 ? arguments[2] : "2,5,10").split(",");
         List<String> libraries = List.of(arguments).subList(Math.min(3, arguments.length), arguments.length);
@@ -57,9 +59,9 @@ public final class CallBench {
             callers.put(maker.getKey(), maker.getValue().call());
             figures.put(maker.getKey(), new ArrayList<>());
         }
-        for (int round = -1; round < ROUNDS; round++) { // the first one warms up
+        for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
             for (Map.Entry<String, Caller> caller : callers.entrySet()) {
-                Figures now = measure(caller.getValue(), members, threads, round < 0 ? 2 * seconds : seconds);
+                Figures now = measure(caller.getValue(), members, threads, round < 0 ? WARM_UP_SECONDS : seconds);
                 if (round >= 0) figures.get(caller.getKey()).add(now);
             }
         }
