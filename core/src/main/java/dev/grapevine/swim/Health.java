@@ -4,6 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
 
 /**
  * Tracks how well this node itself works, from the results of its own probes and from what others claim about it. The
@@ -27,6 +28,8 @@ final class Health {
             20; // probes with a direct answer; time alone proves little, since a sick node probes rarely
     private static final int MAX_DOUBLINGS = 4;
     private static final int PATIENCE = 10; // times the healthy period, after which the node returns in any case
+    private static final int OTHER_SIDE = 3; // members; with fewer, sick nodes would excuse each other
+    private static final int OTHER_SIDE_PERIODS = 120;
 
     private final Turn turn;
     private final int maxScore;
@@ -42,6 +45,7 @@ final class Health {
 
     private final ArrayDeque<Long> failures = new ArrayDeque<>();
     private final ArrayDeque<Long> accusations = new ArrayDeque<>();
+    private final LinkedHashMap<String, Long> missed = new LinkedHashMap<>(); // when; the latest last
     private boolean restrained;
     private long restrainedNanos;
     private int doublings;
@@ -83,6 +87,12 @@ final class Health {
         if (!routine || refused) return;
         worse(missed);
         if (missed > 0) troubled();
+    }
+
+    /** Neither this node nor another one, which it hears, could reach that member. */
+    void missedTogether(String member) {
+        missed.putLast(member, turn.nowNanos);
+        if (missed.size() > OTHER_SIDE) missed.pollFirstEntry();
     }
 
     /** This process lost time. */
@@ -133,10 +143,13 @@ final class Health {
 
     /**
      * The time between two regular probes. A node in trouble probes less often, since it may accuse others wrongly.
-     * While it stays out, nobody counts its accusations, so it probes at full pace to find out when it is well.
+     * After it was declared failed, it probes at full pace: it must find out whether the fault is its own, and when it
+     * is over.
      */
     long probeNanos() {
-        return restrained ? turn.settings.probeNanos() : stretch(turn.settings.probeNanos());
+        boolean failed =
+                !failures.isEmpty() && turn.nowNanos - failures.getLast() < WELL_PERIODS * turn.settings.probeNanos();
+        return restrained || failed ? turn.settings.probeNanos() : stretch(turn.settings.probeNanos());
     }
 
     /** Whether this node had no reason to doubt itself recently. */
@@ -215,6 +228,7 @@ final class Health {
             accusedIncarnation = Math.max(accusedIncarnation, incarnation);
             return true;
         }
+        if (turn.nowNanos - restrainedNanos > 2 * PATIENCE * wellNanos()) doublings = 0; // the last stay was long ago
         if (status == Status.SUSPECT) note(accusations, ACCUSATION_PERIODS);
         if (status != Status.FAILED) return false;
         long soon = ONE_FAILURE_PERIODS * turn.settings.probeNanos();
@@ -231,6 +245,12 @@ final class Health {
         return true;
     }
 
+    /** Whether this node and others lately missed the same members. A sick node misses those that others reach. */
+    boolean sawPartition() {
+        return missed.size() == OTHER_SIDE
+                && turn.nowNanos - missed.firstEntry().getValue() < OTHER_SIDE_PERIODS * turn.settings.probeNanos();
+    }
+
     boolean isRestrained() {
         return restrained;
     }
@@ -240,13 +260,16 @@ final class Health {
         return accusedIncarnation;
     }
 
-    /** Whether this node stayed out and is now healthy for long enough to return. That time doubles with each stay. */
+    /**
+     * Whether this node stayed out and is now healthy for long enough to return. That time doubles with each stay. It
+     * returns at once if it finds that the network was at fault.
+     */
     boolean mayReturn() {
         if (!restrained) return false;
         boolean well = turn.nowNanos >= troubledNanos + wellNanos() && directAnswers >= WELL_PROBES;
-        if (!well && turn.nowNanos < restrainedNanos + PATIENCE * wellNanos()) return false;
+        if (!well && !sawPartition() && turn.nowNanos < restrainedNanos + PATIENCE * wellNanos()) return false;
         restrained = false;
-        doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
+        if (!sawPartition()) doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
         return true;
     }
 

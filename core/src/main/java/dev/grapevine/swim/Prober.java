@@ -279,6 +279,8 @@ final class Prober {
         Entry entry = probe.entry;
         int missed = probe.relays.isEmpty() ? 1 : probe.relays.size() - probe.nacked.size();
         turn.health.unanswered(probe.purpose == Purpose.ROUTINE, missed, probe.refused);
+        if (!probe.refused && (!probe.nacked.isEmpty() || probe.purpose == Purpose.CONFIRM))
+            turn.health.missedTogether(probe.target.name());
         // A failed member may well be gone, so a short silence after its probe casts no doubt on this node.
         if (isForReturn(probe.purpose)) return;
         boolean deaf = !probe.refused && !turn.health.mayAccuse(probe.requestedNanos);

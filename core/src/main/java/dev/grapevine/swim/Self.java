@@ -138,7 +138,8 @@ final class Self {
         } else if (claim == null || status != Status.ALIVE) {
             if (incarnation < self.incarnation()) return;
             // If both sides list each other as failed, the network between them was at fault, not their health.
-            boolean mutual = !turn.health.isRestrained() && sawOtherSideFail(from.address());
+            boolean mutual =
+                    !turn.health.isRestrained() && (turn.health.sawPartition() || sawOtherSideFail(from.address()));
             if (!mutual && turn.health.staysOut(incarnation, status)) return;
             if (status == Status.SUSPECT || status == Status.FAILED && !mutual) turn.health.worse(1);
             announce(turn.self.member.outbidding(incarnation));

@@ -208,6 +208,57 @@ class SickNodeTest {
         assertThat(node.self().incarnation()).isEqualTo(refuted);
     }
 
+    @ParameterizedTest(name = "relays miss {0} members too: refutes {1} of 3")
+    @CsvSource({"2, 2", "3, 3"})
+    void threeMembersThatRelaysMissTooShowAPartition(int missed, int refuted) {
+        know(1, 2, 3, 4, 5, 6);
+        failThrice(() -> untilNacked(now + 25 * SECOND, missed));
+        assertThat(node.self().incarnation()).isEqualTo(refuted);
+    }
+
+    @Test
+    void aNodeThatStaysOutReturnsWhenItFindsAPartition() {
+        know(1, 2, 3, 4, 5, 6);
+        failThrice(() -> until(now + 6 * SECOND));
+        assertThat(node.self().incarnation()).as("it stays out").isEqualTo(2);
+        untilNacked(now + 40 * SECOND, 6); // it is not well, and its patience lasts for 300 s
+        assertThat(node.self().incarnation()).isEqualTo(3);
+    }
+
+    @Test
+    void aStayLongAgoDoesNotLengthenTheNextOne() {
+        know(1, 2, 3, 4);
+        for (int stay = 1; stay <= 2; stay++) {
+            failThrice(() -> until(now + 6 * SECOND));
+            assertThat(node.self().incarnation()).as("it stays out").isEqualTo(3 * stay - 1);
+            untilWell(now + 45 * SECOND);
+            assertThat(node.self().incarnation()).isEqualTo(3 * stay);
+            untilWell(now + 1_200 * SECOND);
+        }
+    }
+
+    private void failThrice(Runnable before) {
+        for (int fall = 0; fall < 3; fall++) {
+            before.run();
+            receive(
+                    1,
+                    new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
+        }
+    }
+
+    /** Lets time pass while nobody answers, but relays send a nack for the last {@code missed} of six members. */
+    private void untilNacked(long nanos, int missed) {
+        while (node.nextDeadlineNanos() <= nanos) {
+            now = Math.max(now, node.nextDeadlineNanos());
+            for (Effect effect : give(new Input.Tick()))
+                for (int id = 6; id > 6 - missed; id--)
+                    if (effect instanceof Effect.Send(Route to, Message.PingRequest request)
+                            && request.address().equals(address(id)))
+                        give(new Input.Received(to, new Message.Nack(request.sequence())));
+        }
+        now = nanos;
+    }
+
     /** Lets time pass while all members but failed ones answer probes. */
     private void untilWell(long nanos) {
         while (node.nextDeadlineNanos() <= nanos) {

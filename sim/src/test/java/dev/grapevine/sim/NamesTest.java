@@ -1,7 +1,6 @@
 package dev.grapevine.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
@@ -30,7 +29,7 @@ class NamesTest {
     private static final int NODES = 5;
     private static final long SEED = 11;
 
-    private Simulation sim = Simulation.of(SEED);
+    private final Simulation sim = Simulation.of(SEED);
 
     private static MachineFactory named(String name) {
         return start -> machine(name, start, start.address());
@@ -48,30 +47,6 @@ class NamesTest {
 
     private Reply join(Host host, Host seed) {
         return sim.command(host, new MemberCommand.Join(List.of(seed.address().toString())));
-    }
-
-    @ParameterizedTest(name = "cut off for {0} s, five times, with {1} s between")
-    @CsvSource({"4, 4", "8, 4", "8, 8", "15, 5"})
-    void aPartitionThatComesAndGoesKeepsNobodyOut(int offSeconds, int onSeconds) {
-        for (long seed = SEED; seed < SEED + 10; seed++) {
-            sim = Simulation.of(seed);
-            assertThatCode(() -> flap(offSeconds, onSeconds))
-                    .as("seed %d", seed)
-                    .doesNotThrowAnyException();
-        }
-    }
-
-    private void flap(int offSeconds, int onSeconds) {
-        cluster();
-        Cut cut = new Cut.Groups(new int[] {0, 0, 0, 1, 1});
-        for (int i = 0; i < 5; i++) {
-            sim.network().cut(cut);
-            sim.runFor(Duration.ofSeconds(offSeconds));
-            sim.network().heal(cut);
-            sim.runFor(Duration.ofSeconds(onSeconds));
-        }
-        sim.runFor(Duration.ofSeconds(6));
-        agree();
     }
 
     private void cluster() {

@@ -1,0 +1,64 @@
+package dev.grapevine.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.node.NodeMachine;
+import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.swim.Membership;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rule that keeps a sick node out must not hit the sides of a partition. */
+class FlappingTest {
+    @ParameterizedTest(name = "{1} of {0} cut off for {2} s, five times, with {3} s between")
+    @CsvSource({
+        "5, 2, 4, 4, 10",
+        "5, 2, 8, 4, 10",
+        "5, 2, 8, 8, 10",
+        "5, 2, 15, 5, 10",
+        "7, 2, 15, 5, 4",
+        "20, 5, 8, 8, 2"
+    })
+    void aPartitionThatComesAndGoesKeepsNobodyOut(int nodes, int apart, int offSeconds, int onSeconds, int seeds) {
+        BitSet side = new BitSet();
+        side.set(nodes - apart, nodes);
+        Cut cut = Cut.apart(side);
+        for (long seed = 11; seed < 11 + seeds; seed++) {
+            Simulation sim = cluster(nodes, seed);
+            for (int i = 0; i < 5; i++) {
+                sim.network().cut(cut);
+                sim.runFor(Duration.ofSeconds(offSeconds));
+                sim.network().heal(cut);
+                sim.runFor(Duration.ofSeconds(onSeconds));
+            }
+            sim.runFor(Duration.ofSeconds(6));
+            Membership third = membership(sim.hosts().get(2));
+            for (Host host : sim.hosts()) {
+                assertThat(membership(host).liveMembers()).as("seed %d", seed).isEqualTo(nodes);
+                assertThat(membership(host).member("n2")).as("seed %d", seed).isEqualTo(third.self());
+            }
+        }
+    }
+
+    private static Simulation cluster(int nodes, long seed) {
+        Simulation sim = Simulation.of(seed);
+        for (int i = 0; i < nodes; i++) {
+            Host host = sim.add(TestNodes::lan);
+            sim.runFor(Duration.ofMillis(10));
+            sim.command(
+                    host,
+                    new MemberCommand.Join(
+                            List.of(sim.hosts().getFirst().address().toString())));
+        }
+        sim.runFor(Duration.ofSeconds(10));
+        return sim;
+    }
+
+    private static Membership membership(Host host) {
+        return ((NodeMachine) Objects.requireNonNull(host.machine())).membership();
+    }
+}
