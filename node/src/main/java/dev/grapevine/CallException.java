@@ -8,7 +8,7 @@ public final class CallException extends RuntimeException {
     public enum Reason {
         /** The member has no handler of that name. */
         NO_HANDLER("has no such handler"),
-        /** The handler threw an exception; the message contains it. */
+        /** The handler threw an exception, or too many answers wait for this caller; the message says which. */
         FAILED("could not handle the call"),
         /** Too many calls wait for their handlers at that member. */
         BUSY("is busy"),

@@ -6,7 +6,7 @@ import dev.grapevine.core.Command;
 public sealed interface CallCommand extends Command {
     /**
      * Calls a member. Answered with {@link Calls.Result}, also if the call fails; refused if the member is unknown, the
-     * call exceeds a limit, or too many calls wait.
+     * call exceeds a limit, or too much waits for that member.
      *
      * @param handler 1 to {@value CallMessage#MAX_HANDLER_BYTES} bytes of UTF-8
      * @param key the key whose owner is called, up to {@value CallMessage#MAX_KEY_BYTES} bytes of UTF-8; empty if none

@@ -1,5 +1,7 @@
 package dev.grapevine.call;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.grapevine.call.CallMessage.Body;
 import dev.grapevine.call.Link.Due;
 import dev.grapevine.core.Address;
@@ -38,16 +40,16 @@ public final class Calls implements Protocol<CallMessage, CallCommand> {
     /** A call to this node without an answer. */
     private record Asked(int bytes, long deadlineNanos) {}
 
-    private static final long MAX_HELD_BYTES =
-            64 << 20; // of waiting calls and answers, and the same again of unanswered calls
+    private static final long MAX_HELD_BYTES = 64 << 20; // waiting for one peer; and the same of all unanswered calls
+    private static final byte[] NO_ROOM =
+            "the answer is dropped, since 128 MiB wait for the caller: ask for less at a time".getBytes(UTF_8);
     private static final int MAX_UNANSWERED = 4096;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
     private static final int MAX_STRANGERS = 64;
     private static final byte[] NOTHING = new byte[0];
 
-    private final Link.Shared shared = new Link.Shared();
-    private final DeadlineHeap<Due> timers = shared.timers;
+    private final DeadlineHeap<Due> timers = new DeadlineHeap<>();
     private final Alarm<Due> sweep = new Alarm<>((moment, effects) -> sweep(moment.nowNanos()));
     private final Map<String, Link> links = new LinkedHashMap<>();
     private final Map<Long, Open> open = new LinkedHashMap<>();
@@ -91,7 +93,7 @@ public final class Calls implements Protocol<CallMessage, CallCommand> {
             askedBytes -= call.bytes();
             return true;
         });
-        boolean again = shared.heldBytes > 0 || !asked.isEmpty();
+        boolean again = !asked.isEmpty() || links.values().stream().anyMatch(link -> link.heldBytes > 0);
         timers.set(sweep, again ? nowNanos + SWEEP_NANOS : Long.MAX_VALUE);
     }
 
@@ -117,12 +119,12 @@ public final class Calls implements Protocol<CallMessage, CallCommand> {
             return;
         }
         boolean toSelf = member.name().equals(moment.self().name());
-        if (!toSelf && shared.heldBytes + call.payload().length > MAX_HELD_BYTES)
-            throw new IllegalArgumentException(
-                    (MAX_HELD_BYTES >> 20) + " MiB of calls wait to be sent: call again when some have ended");
         Link link = toSelf ? null : links.get(member.name());
         if (!toSelf && (link == null || link.peerSession.life() < member.generation()))
             link = begin(member.name(), new Session(member.generation(), 0), member.address(), moment, effects);
+        if (link != null && link.heldBytes + call.payload().length > MAX_HELD_BYTES)
+            throw new IllegalArgumentException(
+                    "64 MiB wait for " + link.peer + ": call again when some calls have ended");
         long id = ++lastCall;
         long untilNanos = moment.nowNanos() + call.timeoutNanos();
         Alarm<Due> timeout = new Alarm<>((then, ends) -> end(id, Outcome.TIMED_OUT, NOTHING, ends));
@@ -211,8 +213,9 @@ public final class Calls implements Protocol<CallMessage, CallCommand> {
         }
         Link link = links.get(call.caller());
         if (link == null || !link.peerSession.equals(session)) return; // the caller has gone
-        Body.Reply body = new Body.Reply(call.id(), outcome, payload);
-        add(link, body, payload.length, known.deadlineNanos(), moment, effects);
+        boolean fits = link.heldBytes + payload.length <= 2 * MAX_HELD_BYTES; // so that calls leave room for answers
+        Body.Reply body = new Body.Reply(call.id(), fits ? outcome : Outcome.FAILED, fits ? payload : NO_ROOM);
+        add(link, body, fits ? payload.length : 0, known.deadlineNanos(), moment, effects);
     }
 
     // ---- links
@@ -233,7 +236,7 @@ public final class Calls implements Protocol<CallMessage, CallCommand> {
         }
         Member self = moment.self();
         Session session = new Session(self.generation(), ++sessions);
-        Link link = new Link(self.name(), session, peer, peerSession, address, shared);
+        Link link = new Link(self.name(), session, peer, peerSession, address, timers);
         links.put(peer, link);
         return link;
     }

@@ -16,12 +16,6 @@ import java.util.List;
  * ones follow there. The receiver skips repetitions.
  */
 final class Link {
-    /** What all links share. */
-    static final class Shared {
-        final DeadlineHeap<Due> timers = new DeadlineHeap<>();
-        long heldBytes; // payloads of waiting frames
-    }
-
     /** What to do at a certain time. It must move or remove its own alarm. */
     interface Due {
         void run(Moment moment, List<Effect<CallMessage>> effects);
@@ -60,9 +54,10 @@ final class Link {
     final Session session;
     Session peerSession;
     Address address;
+    long heldBytes; // payloads of waiting frames
 
     private final String self;
-    private final Shared shared;
+    private final DeadlineHeap<Due> timers;
     private final Alarm<Due> alarm = new Alarm<>(this::flush);
     private final Deque<Frame> unsent = new ArrayDeque<>();
     private final Deque<Frame> unconfirmed = new ArrayDeque<>();
@@ -77,13 +72,13 @@ final class Link {
     private long pauseNanos;
     private long pausedUntilNanos;
 
-    Link(String self, Session session, String peer, Session peerSession, Address address, Shared shared) {
+    Link(String self, Session session, String peer, Session peerSession, Address address, DeadlineHeap<Due> timers) {
         this.self = self;
         this.session = session;
         this.peer = peer;
         this.peerSession = peerSession;
         this.address = address;
-        this.shared = shared;
+        this.timers = timers;
     }
 
     // ---- sending
@@ -91,7 +86,7 @@ final class Link {
     /** @param untilNanos when nobody needs the payload any more */
     void add(Body body, int bytes, long untilNanos) {
         unsent.add(new Frame(++lastNumber, body, bytes, untilNanos));
-        shared.heldBytes += bytes;
+        heldBytes += bytes;
     }
 
     /** Removes payloads that nobody needs any more. The peer still expects the frames. */
@@ -106,7 +101,7 @@ final class Link {
 
     private void empty(Frame frame) {
         if (frame.sent) sentBytes -= frame.bytes;
-        shared.heldBytes -= frame.bytes;
+        heldBytes -= frame.bytes;
         frame.bytes = 0;
         frame.body = new Body.Empty();
     }
@@ -143,7 +138,7 @@ final class Link {
         if (!unsent.isEmpty() && pausedUntilNanos > now) due = Math.min(due, pausedUntilNanos);
         if (!byStream && !unconfirmed.isEmpty()) due = Math.min(due, unconfirmed.element().sentNanos + LATE_NANOS);
         // An alarm that is too early costs less than moving it for every frame.
-        if (due < alarm.atNanos() || alarm.atNanos() <= now) shared.timers.set(alarm, due);
+        if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
     }
 
     /** Sends a frame that only confirms, and names this node's session. */
@@ -183,10 +178,9 @@ final class Link {
         pausedUntilNanos = again ? nowNanos + pauseNanos : Long.MAX_VALUE;
     }
 
-    /** Frees everything. */
+    /** Sends nothing more. */
     void close() {
-        clean(true, Long.MAX_VALUE);
-        shared.timers.remove(alarm);
+        timers.remove(alarm);
     }
 
     /** The peer is reachable again. */

@@ -6,7 +6,7 @@ public enum Outcome {
     ANSWERED,
     /** The member has no handler of that name. */
     NO_HANDLER,
-    /** The handler failed; the payload is its message. */
+    /** The handler failed, or its answer had no room; the payload says which. */
     FAILED,
     /** Too many calls wait for their handlers at that member. */
     BUSY,

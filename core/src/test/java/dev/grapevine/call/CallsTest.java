@@ -134,6 +134,44 @@ class CallsTest {
         assertThat(replies).allMatch(reply -> ((Calls.Result) reply.result()).outcome() == Outcome.ANSWERED);
     }
 
+    @Test
+    void aMemberThatHangsHurtsOnlyTheCallsToItself() {
+        echo();
+        net.add();
+        net.run(SECOND);
+        net.suspend(2, 60 * SECOND);
+        CallCommand large = new CallCommand.Call("n2", "echo", "", new byte[1 << 20], 5 * SECOND);
+        for (int i = 0; i < 64; i++) assertThat(net.ask(0, large).isDone()).isFalse();
+        assertThat(net.ask(0, large).refusal()).isEqualTo("64 MiB wait for n2: call again when some calls have ended");
+        var healthy = net.ask(0, call(1, "hello"));
+        net.run(7 * SECOND);
+        assertThat(describe(healthy)).isEqualTo("ANSWERED hello");
+        assertThat(net.ask(0, large).isDone())
+                .as("calls that timed out make room")
+                .isFalse();
+    }
+
+    @Test
+    void answersDoNotPileUpForACallerThatTakesNone() {
+        add(net, 2);
+        net.run(SECOND);
+        List<ProtocolNet.Reply> replies = new ArrayList<>();
+        for (int i = 0; i < 10; i++) replies.add(net.ask(0, call(1, "")));
+        net.run(SECOND);
+        net.suspend(0, SECOND);
+        byte[] largest = new byte[CallMessage.MAX_PAYLOAD_BYTES];
+        for (int i = 0; i < 9; i++)
+            net.ask(1, new CallCommand.Reply((Called) net.events().get(i).event(), Outcome.ANSWERED, largest));
+        net.run(2 * SECOND);
+        net.ask(1, new CallCommand.Reply((Called) net.events().get(9).event(), Outcome.ANSWERED, new byte[] {'x'}));
+        net.run(SECOND / 2);
+        assertThat(replies.subList(0, 8))
+                .allMatch(reply -> ((Calls.Result) reply.result()).outcome() == Outcome.ANSWERED);
+        assertThat(((Calls.Result) replies.get(8).result()).outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(describe(replies.get(8))).contains("128 MiB wait for the caller");
+        assertThat(describe(replies.get(9))).isEqualTo("ANSWERED x");
+    }
+
     /** Every call ends once. It is handled at most once and in order, and never by a process that started later. */
     @Test
     void callsKeepTheirPromisesOnABadNetwork() {
