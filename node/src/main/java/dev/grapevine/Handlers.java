@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -82,8 +83,15 @@ final class Handlers {
         Calls.checkHandler(name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new IllegalStateException("there is a handler for " + name + " already: close that first");
-        driver.post(new CallCommand.Handle(name, true));
-        driver.read(() -> name); // waits until the machine knows the handler, so that the next call finds it
+        try {
+            if (!driver.post(new CallCommand.Handle(name, true))
+                    && !driver.closed().isDone())
+                throw new RejectedExecutionException("too many commands wait: add the handler " + name + " later");
+            driver.read(() -> name); // waits until the machine knows the handler, so that the next call finds it
+        } catch (RejectedExecutionException overloaded) {
+            handlers.remove(name);
+            throw overloaded;
+        }
         return () -> {
             if (handlers.remove(name, handler)) driver.post(new CallCommand.Handle(name, false));
         };

@@ -142,16 +142,26 @@ final class Rings {
             case StateEvent.Changed change
             when change.key().isRingFact() -> {
                 byte[] value = Replica.value(change.after());
+                Statement said = value == null ? null : Statement.of(new String(value, StandardCharsets.UTF_8));
                 synchronized (this) {
-                    participants(change.key().name().substring(FACT.length()))
-                            .said(
-                                    change.key().owner(),
-                                    value == null ? null : Statement.of(new String(value, StandardCharsets.UTF_8)));
-                    lookSoon();
+                    Participants known = heardOf(change.key().name().substring(FACT.length()));
+                    if (known != null) known.said(change.key().owner(), said);
                 }
             }
             case Paused paused -> paused();
             default -> lookSoon();
+        }
+    }
+
+    /** Another member uses this tag. Returns null if this node is overloaded; it then reads all statements later. */
+    private synchronized @Nullable Participants heardOf(String tag) {
+        try {
+            Participants known = participants(tag);
+            lookSoon();
+            return known;
+        } catch (RejectedExecutionException overloaded) {
+            after(AGAIN_NANOS).thenRunAsync(() -> heardOf(tag), driver.work());
+            return null;
         }
     }
 

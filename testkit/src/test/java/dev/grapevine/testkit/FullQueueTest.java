@@ -1,0 +1,91 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Ring;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.Place;
+import dev.grapevine.runtime.World;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.IntStream;
+
+/** A node turns commands and reads away for a while, as it does on sockets when too many wait. */
+class FullQueueTest {
+    private static final Duration WHILE = Duration.ofSeconds(8);
+    private static final List<String> KEYS =
+            IntStream.range(0, 50).mapToObj(i -> "key-" + i).toList();
+
+    private boolean isFull;
+
+    /** Adds a member whose queue is full while {@link #isFull} is set. */
+    private Grapevine addCrowded(SimulatedCluster cluster) {
+        Deployment<World> worlds = cluster.deploy(node -> World.current());
+        Grapevine replaced = cluster.add();
+        VirtualPlace host = (VirtualPlace) worlds.on(replaced);
+        replaced.kill();
+        cluster.runFor(Duration.ofMillis(1));
+        World world = (name, bind) -> proxy(Place.class, (self, method, arguments) -> {
+            Object result = method.invoke(host, arguments);
+            return result instanceof Driver driver ? crowded(driver) : result;
+        });
+        Grapevine node = world.start(
+                () -> Grapevine.start(replaced.name(), cluster.node(0).address().toString()));
+        cluster.runFor(WHILE);
+        return node;
+    }
+
+    private Driver crowded(Driver driver) {
+        return proxy(Driver.class, (self, method, arguments) -> switch (isFull ? method.getName() : "") {
+            case "read" -> throw new RejectedExecutionException("full");
+            case "command" -> CompletableFuture.failedFuture(new RejectedExecutionException("full"));
+            case "post" -> false;
+            default -> method.invoke(driver, arguments);
+        });
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void keysMoveWhenTheQueueHasRoomAgain(SimulatedCluster cluster) {
+        Ring crowded = addCrowded(cluster).ring("r");
+        Ring other = cluster.node(0).ring("r");
+        cluster.node(1).ring("r");
+        cluster.runFor(WHILE);
+        isFull = true;
+        cluster.node(1).close();
+        cluster.runFor(WHILE);
+        assertThat(other.isSettled()).isFalse();
+        isFull = false;
+        cluster.runFor(Duration.ofSeconds(2));
+        assertThat(KEYS).allMatch(key -> crowded.owns(key) != other.owns(key));
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aMemberThatFirstHearsOfARingWithAFullQueueAnswersLater(SimulatedCluster cluster) {
+        addCrowded(cluster);
+        isFull = true;
+        Ring ring = cluster.node(0).ring("r");
+        cluster.runFor(WHILE);
+        isFull = false;
+        cluster.eventually("it settles", Duration.ofSeconds(2), ring::isSettled);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aHandlerThatWasTurnedAwayCanBeAddedLater(SimulatedCluster cluster) {
+        Grapevine node = addCrowded(cluster);
+        isFull = true;
+        assertThatThrownBy(() -> node.onCall("h", call -> {})).isInstanceOf(RejectedExecutionException.class);
+        isFull = false;
+        node.onCall("h", call -> call.answer("here"));
+        assertThat(cluster.node(0).ask(node.name(), "h", "").join().text()).isEqualTo("here");
+    }
+}
