@@ -191,10 +191,11 @@ public final class Builder {
     /**
      * Attributes of this node that all members see.
      *
-     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES} or a key is empty
+     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the tag {@code
+     *     weight} is no weight for a {@link Ring}
      */
     public Builder tags(Map<String, String> tags) {
-        this.tags = Tags.of(tags);
+        this.tags = Participants.ownTags(tags);
         return this;
     }
 
@@ -454,8 +455,6 @@ public final class Builder {
             if (store != null) store.onTrouble(driver::disk);
             Resources resources = new Resources(name, store, recorder);
             Grapevine node = new Grapevine(name, machine, driver, watch, resources, listeners, inspectable);
-            first.accept(node);
-            driver.open();
             if (advertised == null && place.address().isWildcard()) {
                 Driver listening = driver;
                 OwnName.followAll(
@@ -463,7 +462,10 @@ public final class Builder {
                         node::isClosed,
                         all -> listening.command(new MemberCommand.ListensOn(all)));
             }
-            if (!seeds.isEmpty()) driver.command(new MemberCommand.Join(seeds));
+            node.willJoin(seeds);
+            first.accept(node);
+            driver.open();
+            node.joinSeeds();
             if (store != null) Services.withdrawEarlierSoon(node, driver);
             if (named != null) named.follow(node::isClosed, node::setAdvertised);
             return node;

@@ -18,6 +18,7 @@ import dev.grapevine.node.NodeMachine;
 import dev.grapevine.query.Questioned;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ public final class Grapevine implements AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable CompletableFuture<Void> leaving; // guarded by listeners
     private @Nullable Services services; // guarded by listeners
+    private List<String> seeds = List.of(); // still to be joined; guarded by listeners
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
     /** All members, by name, and the version of that list. */
@@ -123,6 +125,20 @@ public final class Grapevine implements AutoCloseable {
      */
     public static Builder named(String name) {
         return new Builder(name);
+    }
+
+    void willJoin(List<String> seeds) {
+        synchronized (listeners) {
+            this.seeds = List.copyOf(seeds);
+        }
+    }
+
+    /** The builder calls this last, so that the application can add its handlers before others know the node. */
+    void joinSeeds() {
+        synchronized (listeners) {
+            if (!seeds.isEmpty()) driver.command(new MemberCommand.Join(seeds));
+            seeds = List.of();
+        }
     }
 
     /** This node's name. */
@@ -223,6 +239,7 @@ public final class Grapevine implements AutoCloseable {
      * @param timeout after which the future fails with a {@link RefusedException} that says what is missing
      */
     public CompletableFuture<Void> awaitCaughtUp(Duration timeout) {
+        joinSeeds(); // a node that is still being started would look like one without seeds
         return driver.command(new CatchUp.Await(TimeUnit.NANOSECONDS.convert(timeout)))
                 .thenAccept(done -> {});
     }
@@ -352,10 +369,11 @@ public final class Grapevine implements AutoCloseable {
     /**
      * Replaces this node's tags, which all members see.
      *
-     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES} or a key is empty
+     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the tag {@code
+     *     weight} is no weight for a {@link Ring}
      */
     public CompletableFuture<Void> setTags(Map<String, String> tags) {
-        return done(new MemberCommand.SetTags(Tags.of(tags)));
+        return done(new MemberCommand.SetTags(Participants.ownTags(tags)));
     }
 
     /** Announces another address of this node, for example after a new port mapping. */
@@ -446,12 +464,22 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Sends a message to one member.
+     * Sends a message to one member and waits up to 5 s.
      *
      * @return completes when the member's handler has returned; fails like {@link #ask(String, String, byte[])}
      */
     public CompletableFuture<Void> send(String member, String handler, byte[] bytes) {
         return ask(member, handler, bytes).thenAccept(answer -> {});
+    }
+
+    /** Sends a message with another timeout, up to an hour; see {@link #send(String, String, byte[])}. */
+    public CompletableFuture<Void> send(String member, String handler, byte[] bytes, Duration timeout) {
+        return ask(member, handler, bytes, timeout).thenAccept(answer -> {});
+    }
+
+    /** Sends a text with another timeout, up to an hour; see {@link #send(String, String, byte[])}. */
+    public CompletableFuture<Void> send(String member, String handler, String text, Duration timeout) {
+        return send(member, handler, text.getBytes(StandardCharsets.UTF_8), timeout);
     }
 
     /** Sends a text to one member; see {@link #send(String, String, byte[])}. */
@@ -498,6 +526,11 @@ public final class Grapevine implements AutoCloseable {
         return askOwner(ring, key, text.getBytes(StandardCharsets.UTF_8));
     }
 
+    /** Asks the owner of a key with a text; see {@link #askOwner(String, String, byte[], Duration)}. */
+    public CompletableFuture<Query.Answer> askOwner(String ring, String key, String text, Duration timeout) {
+        return askOwner(ring, key, text.getBytes(StandardCharsets.UTF_8), timeout);
+    }
+
     /**
      * Calls the owner of a key, and the next owner if that member goes or gives up the key. A member that goes may have
      * handled the call before.
@@ -511,6 +544,8 @@ public final class Grapevine implements AutoCloseable {
      */
     public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes, Duration timeout) {
         if (key.isEmpty()) throw new IllegalArgumentException("a key must not be empty");
+        if (!Wire.isText(key)) // the owner would receive another key
+        throw new IllegalArgumentException("a key is Unicode text: half of a surrogate pair stands alone in this one");
         if (!timeout.isPositive())
             return CompletableFuture.failedFuture(new RefusedException("a call waits for more than 0, not " + timeout));
         long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // the call refuses that much

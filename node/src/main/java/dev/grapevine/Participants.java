@@ -2,12 +2,15 @@ package dev.grapevine;
 
 import dev.grapevine.OwnerTable.Participant;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Tags;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +25,7 @@ final class Participants {
     static final String ZONE = "zone";
 
     private static final int MOST_WEIGHT = 1000;
+    private static final Pattern WEIGHTS = Pattern.compile("[0-9]{1,9}");
 
     /**
      * Who takes part, as this node sees it.
@@ -116,12 +120,29 @@ final class Participants {
         return Objects.requireNonNullElse(member.tags().asMap().get(key), otherwise);
     }
 
-    private static int weight(Member member) {
+    /** A member of another version may have any text in its tag. All members must count it alike. */
+    static int weight(Member member) {
         try {
             return Math.clamp(Long.parseLong(tag(member, WEIGHT, "1")), 0, MOST_WEIGHT);
         } catch (NumberFormatException unreadable) {
             return 1;
         }
+    }
+
+    /** What is wrong with the weight in these tags, as a sentence; empty if nothing. */
+    static Optional<String> weightFault(Tags tags) {
+        String text = tags.asMap().get(WEIGHT);
+        if (text == null || WEIGHTS.matcher(text).matches() && Integer.parseInt(text) <= MOST_WEIGHT)
+            return Optional.empty();
+        return Optional.of("the tag weight is a whole number from 0 to " + MOST_WEIGHT + ", not \"" + text + "\"");
+    }
+
+    /** @throws IllegalArgumentException if this node cannot have these tags */
+    static Tags ownTags(Map<String, String> texts) {
+        Tags tags = Tags.of(texts);
+        Optional<String> fault = weightFault(tags);
+        if (fault.isPresent()) throw new IllegalArgumentException(fault.get());
+        return tags;
     }
 
     // ---- statements

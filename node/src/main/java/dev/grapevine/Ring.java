@@ -21,8 +21,8 @@ import java.util.function.Predicate;
  * jobs.onLoss(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop)); // the next begins after this
  * }</pre>
  *
- * <p>A member's tag {@code weight}, 0 to 1000, is its share of the keys relative to others; without the tag it is 1. Its
- * tag {@code zone} names the place where it runs, for {@link #owners}.
+ * <p>A member's tag {@code weight}, a whole number from 0 to 1000, is its share of the keys relative to others; without
+ * the tag it is 1. Its tag {@code zone} names the place where it runs, for {@link #owners}.
  *
  * <p>A key changes its owner in order. The old owner's {@link #onLoss} returns before the new owner {@link #owns} the
  * key, and so do its handlers for {@link Grapevine#askOwner}. All members must agree on who takes part.
@@ -118,9 +118,9 @@ public final class Ring {
     }
 
     /**
-     * What is wrong with the settings of this ring, as a sentence; empty if nothing. Another member may have chosen
-     * another {@link #tag} or {@link #quorum}, or so many take part that both sides of a partition could have a quorum.
-     * The node also logs this.
+     * What is wrong with this ring, as a sentence; empty if nothing. Another member may have chosen another {@link #tag}
+     * or {@link #quorum}, or have an unreadable weight. Too few may take part for the quorum, or so many that both sides
+     * of a partition could have one. The node also logs this.
      */
     public Optional<String> problem() {
         return rings.settings().problem(this);
@@ -139,7 +139,10 @@ public final class Ring {
         return () -> gains.remove(listener);
     }
 
-    /** Adds a listener for keys that this node loses. Their next owner waits until the listener returns. */
+    /**
+     * Adds a listener for keys that this node loses. Their next owner waits until the listener returns. A handler for
+     * such a key may still run meanwhile; the next owner waits for that too.
+     */
     public Subscription onLoss(Consumer<? super Predicate<String>> listener) {
         losses.add(listener);
         return () -> losses.remove(listener);

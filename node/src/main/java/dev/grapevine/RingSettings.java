@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds members that have chosen different tags or quorums for one ring. Each publishes its choice as a fact, unless it
- * has made none. A difference stops no ring, since a rolling restart may change these settings.
+ * Finds and logs the {@link Ring#problem} of each ring. Each member publishes its choice of tag and quorum as a fact,
+ * unless it has made none. A difference stops no ring, since a rolling restart may change these settings.
  */
 final class RingSettings {
     private static final String FACT = "ring-settings/";
@@ -82,6 +82,15 @@ final class RingSettings {
                 return Optional.of("the ring " + ring.name() + " has " + own + " here, but " + theirs + " at "
                         + member.name() + ": a key may have two owners, or none");
         }
+        for (Member member : view.live()) {
+            Optional<String> fault = Participants.weightFault(member.tags());
+            if (fault.isPresent() && ring.participants().includes(member))
+                return Optional.of("the ring " + ring.name() + " gives " + member.name() + " the weight "
+                        + Participants.weight(member) + ": " + fault.get());
+        }
+        if (!ring.isEnough(view))
+            return Optional.of("the ring " + ring.name() + " has no owners: " + ring.needed()
+                    + " members must take part, and this node sees " + view.size());
         if (ring.expected() == 0 || view.size() < 2L * ring.needed()) return Optional.empty();
         return Optional.of("the ring " + ring.name() + " expects " + ring.expected() + " members, but " + view.size()
                 + " take part: both sides of a partition may have a quorum");

@@ -73,6 +73,7 @@ class CallTest {
         try (Grapevine a = Grapevine.start("a")) {
             assertThatThrownBy(() -> a.ask(null, "echo", "")).hasMessage("the member is null");
             assertThatThrownBy(() -> a.ask("a", null, "")).hasMessage("the handler's name is null");
+            assertThatThrownBy(() -> a.askOwner("r", "\ud800", "")).hasMessageStartingWith("a key is Unicode text");
             assertThatThrownBy(() ->
                             a.askOwner("r", "k", new byte[0], Duration.ZERO).join())
                     .hasMessageContaining("a call waits for more than 0");

@@ -46,6 +46,14 @@ class CaughtUpTest {
                 .hasMessageContaining("no seed has answered");
     }
 
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aNodeThatAsksWhileItStartsWaitsForItsSeeds(SimulatedCluster cluster) {
+        cluster.node(0).latest("config").put("mode", "blue").join();
+        var seen = cluster.deploy(node -> node.awaitCaughtUp(Duration.ofSeconds(9))
+                .thenApply(ready -> node.latest("config").text("mode")));
+        assertThat(seen.on(cluster.add()).join()).contains("blue");
+    }
+
     @GrapevineTest(nodes = 3, seeds = 3)
     void aNewcomerSaysWhyItListsAMemberAsFailed(SimulatedCluster cluster) {
         cluster.crash(2);

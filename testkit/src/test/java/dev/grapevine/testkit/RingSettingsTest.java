@@ -3,10 +3,16 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.sim.Simulation;
+import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 
-/** Tags and quorums that come late, differ between members, or do not fit the cluster. */
+/** Tags, weights and quorums that come late, differ between members, or do not fit the cluster. */
 class RingSettingsTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 
@@ -29,12 +35,35 @@ class RingSettingsTest {
         assertThat(first.problem())
                 .contains("the ring r has no tag and quorum(3) here, but no tag and quorum(5) at node-1:"
                         + " a key may have two owners, or none");
+        for (Grapevine node : cluster.nodes()) node.setTags(Map.of("role", "worker"));
         first.tag("role", "worker");
         second.tag("role", "worker").quorum(3);
         cluster.runFor(SOON);
         assertThat(first.problem()).isEmpty();
         assertThat(cluster.node(2).ring("r").problem().orElseThrow())
                 .contains("has no tag and no quorum here, but the tag role=worker and quorum(3) at node-0");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aWeightThatIsNoneIsRefused(SimulatedCluster cluster) {
+        for (String text : List.of("2.5", "abc", "", "-1", "1001", "99999999999")) {
+            String sentence = "the tag weight is a whole number from 0 to 1000, not \"" + text + "\"";
+            assertThatThrownBy(() -> cluster.node(0).setTags(Map.of("weight", text)))
+                    .hasMessage(sentence);
+            assertThatThrownBy(() -> Grapevine.named("a").tags(Map.of("weight", text)))
+                    .hasMessage(sentence);
+        }
+        cluster.node(0).setTags(Map.of("weight", "1000")).join();
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aMemberSaysThatAnotherOneHasAnUnreadableWeight(SimulatedCluster cluster) {
+        Simulation simulation = cluster.simulation();
+        simulation.command(simulation.hosts().get(1), new MemberCommand.SetTags(Tags.of(Map.of("weight", "2.5"))));
+        cluster.runFor(SOON);
+        assertThat(cluster.node(0).ring("r").problem())
+                .contains("the ring r gives node-1 the weight 1:"
+                        + " the tag weight is a whole number from 0 to 1000, not \"2.5\"");
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)

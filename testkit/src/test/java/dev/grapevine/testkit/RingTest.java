@@ -130,6 +130,8 @@ class RingTest {
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
         assertThatThrownBy(() -> cluster.node(0).askOwner("jobs", "key-1", "").join())
                 .hasMessageContaining("nobody owns");
+        assertThat(ring(cluster.node(0)).problem())
+                .contains("the ring jobs has no owners: 3 members must take part, and this node sees 2");
         split.heal();
         awaitOwned(cluster);
     }

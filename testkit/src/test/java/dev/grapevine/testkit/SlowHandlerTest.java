@@ -17,6 +17,17 @@ class SlowHandlerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
+    void aCallerWaitsAsLongAsItSays(SimulatedCluster cluster) {
+        Grapevine node = cluster.node(0);
+        node.onCall("slow", call -> cluster.runFor(Duration.ofSeconds(20)));
+        node.send("node-0", "slow", "", Duration.ofSeconds(21)).join();
+        node.askOwner("slow", "key", "", Duration.ofSeconds(21)).join();
+        assertThatThrownBy(() ->
+                        node.send("node-0", "slow", "", Duration.ofSeconds(19)).join())
+                .hasMessageContaining("did not answer in time");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
     void callsDoNotPileUpBehindAHandlerThatHangs(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
         node.onCall("hang", call -> cluster.runFor(Duration.ofMinutes(10)));
