@@ -6,6 +6,7 @@ import dev.grapevine.Ring;
 import dev.grapevine.Update;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +21,10 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>In calm times, and while members join and leave in order, each run happens exactly once.
+ *   <li>A job that moves in order ends its run first; a member that leaves waits up to a minute for that. Other jobs
+ *       that move wait as well, so keep runs short.
+ *   <li>A member that joins begins its runs when it has caught up with the others.
+ *   <li>A run that throws is not repeated.
  *   <li>A member that crashes, is cut off or stands still is replaced after some seconds. Its next runs come late by
  *       that time. A run that it made shortly before, or while it was cut off, can happen a second time.
  *   <li>A run that no member could make before the next one was due is left out.
@@ -35,14 +40,23 @@ public final class Scheduler {
     private final Ring ring;
     private final LatestMap lastRuns;
     private final Map<String, Job> jobs = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
+    private final Map<String, Instant> ownRuns = new HashMap<>();
+    private final CompletableFuture<Void> caughtUp;
     private volatile CompletableFuture<?> recorded = CompletableFuture.completedFuture(null);
 
     /** @param members how many members usually share the jobs */
     public Scheduler(Grapevine node, int members) {
         ring = node.ring("scheduler").quorum(members);
         lastRuns = node.latest("scheduler");
-        // The next owner of a job begins when this returns. By then it must know the last run.
-        ring.onLoss(lost -> recorded.join());
+        caughtUp = node.awaitCaughtUp(Duration.ofHours(1));
+        // The next owner of a job begins when this returns. By then the last run must have ended, and it must know so.
+        ring.onLoss(lost -> {
+            running.forEach((name, ended) -> {
+                if (lost.test(name)) ended.join();
+            });
+            recorded.join();
+        });
     }
 
     /**
@@ -57,18 +71,31 @@ public final class Scheduler {
 
     /** Runs the jobs that are due on this member. Call this about once a second, always from the same thread. */
     public void tick(Instant now) {
+        if (!caughtUp.isDone()) return; // until then, this member may not know the last runs
         jobs.forEach((name, job) -> {
-            if (!ring.owns(name)) return;
-            long period = job.period().toMillis();
-            Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
-            Instant last = lastRuns.text(name).map(Instant::parse).orElse(Instant.MIN);
-            // A last run that lies further ahead comes from a wrong clock.
-            if (!last.isBefore(due) && last.isBefore(due.plusMillis(2 * period))) return;
-            recorded = lastRuns.put(name, due.toString())
-                    .thenCompose(Update::awaitSeenByEveryone)
-                    .completeOnTimeout(null, 5, TimeUnit.SECONDS);
-            job.work().accept(due);
+            CompletableFuture<Void> ended = caughtUp.newIncompleteFuture(); // a node's futures also work in the testkit
+            running.put(name, ended); // before the question, so that a loss after it finds this run
+            try {
+                if (ring.owns(name)) runIfDue(name, job, now);
+            } catch (RuntimeException failed) { // it would end the timer, while this member keeps its jobs
+                System.err.println("the job " + name + " failed: " + failed);
+            } finally {
+                ended.complete(null);
+            }
         });
+    }
+
+    private void runIfDue(String name, Job job, Instant now) {
+        long period = job.period().toMillis();
+        Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
+        Instant last = lastRuns.text(name).map(Instant::parse).orElse(Instant.MIN);
+        // A last run that lies further ahead comes from a wrong clock.
+        if (!last.isBefore(due) && last.isBefore(due.plusMillis(2 * period))) return;
+        if (due.equals(ownRuns.put(name, due))) return; // on a busy node, the write below waits for its turn
+        recorded = lastRuns.put(name, due.toString())
+                .thenCompose(Update::awaitSeenByEveryone)
+                .completeOnTimeout(null, 5, TimeUnit.SECONDS);
+        job.work().accept(due);
     }
 
     /** Three members of one process share five jobs for ten seconds. */

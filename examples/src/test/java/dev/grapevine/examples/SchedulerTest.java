@@ -3,6 +3,7 @@ package dev.grapevine.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.LatestMap;
 import dev.grapevine.testkit.Deployment;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
@@ -97,6 +98,72 @@ class SchedulerTest {
         }
         jobs.pass(LATEST_SECONDS);
         jobs.check(from, jobs.now() - LATEST_SECONDS, 1);
+    }
+
+    private static void tickAll(SimulatedCluster cluster, Deployment<Scheduler> schedulers, int seconds) {
+        for (int tenth = 0; tenth < 10 * seconds; tenth++) {
+            cluster.runFor(Duration.ofMillis(100));
+            for (Grapevine node : cluster.up()) schedulers.on(node).tick(Instant.EPOCH);
+        }
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aMemberThatLeavesEndsItsRunFirst(SimulatedCluster cluster) {
+        List<String> story = new ArrayList<>();
+        Grapevine node = cluster.node(0);
+        Deployment<Scheduler> schedulers = cluster.deploy(each -> new Scheduler(each, 1));
+        schedulers.on(node).every(Duration.ofDays(1), "long", due -> {
+            node.leave().thenRun(() -> story.add("left"));
+            cluster.runFor(Duration.ofSeconds(20));
+            story.add("ended");
+        });
+        tickAll(cluster, schedulers, 5);
+        assertThat(story).containsExactly("ended", "left");
+    }
+
+    @GrapevineTest(nodes = 2, seeds = 1)
+    void aNewcomerRepeatsNoRunWhileItCatchesUp(SimulatedCluster cluster) {
+        cluster.settings(i -> Grapevine.named("node-" + i).stateBytesPerSecond(8_192));
+        for (int i = 0; i < 100; i++) cluster.node(i % 2).latest("other").put("key-" + i, new byte[1_000]);
+        cluster.runFor(Duration.ofSeconds(20));
+        List<String> runs = new ArrayList<>();
+        Deployment<Scheduler> schedulers = cluster.deploy(node -> {
+            Scheduler scheduler = new Scheduler(node, 3);
+            for (char c = 'a'; c <= 'z'; c++) {
+                String job = "job-" + c;
+                scheduler.every(Duration.ofDays(1), job, due -> runs.add(job));
+            }
+            return scheduler;
+        });
+        tickAll(cluster, schedulers, 3);
+        cluster.add();
+        tickAll(cluster, schedulers, 15);
+        assertThat(runs).hasSize(26).doesNotHaveDuplicates();
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aMemberWhoseWritesWaitRepeatsNoRun(SimulatedCluster cluster) {
+        List<Instant> runs = new ArrayList<>();
+        Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
+        cluster.runFor(Duration.ofSeconds(3));
+        LatestMap other = cluster.node(0).latest("other");
+        for (int i = 0; i < 2_000; i++) other.put("key-" + i, "");
+        scheduler.tick(Instant.EPOCH);
+        scheduler.tick(Instant.EPOCH);
+        assertThat(runs).hasSize(1);
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aJobThatThrowsStopsNoOther(SimulatedCluster cluster) {
+        List<String> runs = new ArrayList<>();
+        Deployment<Scheduler> schedulers = cluster.deploy(node -> new Scheduler(node, 1));
+        for (String job : List.of("a", "b"))
+            schedulers.on(cluster.node(0)).every(Duration.ofDays(1), job, due -> {
+                runs.add(job);
+                throw new IllegalStateException("this test breaks the job on purpose");
+            });
+        tickAll(cluster, schedulers, 3);
+        assertThat(runs).containsExactlyInAnyOrder("a", "b");
     }
 
     @GrapevineTest(nodes = MEMBERS, seeds = 40)
