@@ -174,7 +174,7 @@ final class Agent implements AutoCloseable {
     /**
      * Applies the tags and services of new settings; all others hold from the next start on.
      *
-     * @throws IllegalArgumentException if a service is wrong; then nothing changes
+     * @throws IllegalArgumentException if a service or tag is wrong; then nothing changes
      */
     synchronized void reload(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
@@ -184,13 +184,13 @@ final class Agent implements AutoCloseable {
             if (ids.stream().distinct().count() < ids.size())
                 throw new Refusal(400, "two have the same ID, which is the Name unless you set it: " + ids);
             for (Registration each : wanted) local.check(each);
+            node.setTags(settings.tags()); // the last step that may find a fault
             for (String gone : fromFile) if (!ids.contains(gone)) local.deregister(gone);
             fromFile = ids;
             for (Registration each : wanted) local.register(each, false);
         } catch (Refusal wrong) {
             throw new IllegalArgumentException("services: " + wrong.getMessage(), wrong);
         }
-        node.setTags(settings.tags());
     }
 
     /** Where the agent answers, in one line. */

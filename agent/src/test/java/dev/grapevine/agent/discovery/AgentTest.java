@@ -381,6 +381,8 @@ class AgentTest {
             Settings settings = Settings.of(Map.of("services", List.of(fresh, bad)), null, Map.of());
             assertThatThrownBy(() -> a.reload(settings)).isInstanceOf(IllegalArgumentException.class);
         }
+        Settings heavy = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
+        assertThatThrownBy(() -> a.reload(heavy)).hasMessageContaining("the tag weight is a whole number");
         assertThatThrownBy(() -> Settings.of(Map.of("dns.ttl", "soon"), null, Map.of()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(get(a, "/v1/agent/services").body()).contains("db").doesNotContain("fresh");
