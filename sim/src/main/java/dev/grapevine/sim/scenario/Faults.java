@@ -66,7 +66,7 @@ final class Faults {
         if (tap != null && fault.kind().equals("extremes")) {
             // Only members of an encrypted cluster could send such packets.
             if (run.isSealed()) return;
-            measures.forged();
+            measures.forged(sim.nowNanos());
             tap.sendChanged((int) fault.amount(), random, new Extremes("sim0", random));
             return;
         }

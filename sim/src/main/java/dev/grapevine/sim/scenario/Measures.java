@@ -60,7 +60,7 @@ final class Measures implements Observer {
     private final Set<String> sent = new HashSet<>(); // looked up, never iterated
     private final List<String> unexplained = new ArrayList<>();
     private @Nullable Chronicle chronicle;
-    private boolean forged;
+    private long forgedNanos = -1;
     private long[] bytesBefore = {};
     private long[] packetsBefore = {};
     private long[] receivedBefore = {};
@@ -84,12 +84,17 @@ final class Measures implements Observer {
     }
 
     /** From now on some messages come from no node. */
-    void forged() {
-        forged = true;
+    void forged(long nowNanos) {
+        forgedNanos = nowNanos;
+    }
+
+    /** When a stranger last forged packets; -1 for never. */
+    long forgedNanos() {
+        return forgedNanos;
     }
 
     boolean isForged() {
-        return forged;
+        return forgedNanos >= 0;
     }
 
     /** A host can no longer send or receive. Starts to time the first member that reports it failed. */
@@ -295,7 +300,7 @@ final class Measures implements Observer {
         String id = rumor.origin() + " " + rumor.id() + " "
                 + java.util.HexFormat.of().formatHex(rumor.payload());
         if (rumor.hops() == 0) sent.add(id);
-        if (!forged && !sent.contains(id)) breach("nothing-delivered-that-was-not-sent", host + " heard " + id);
+        if (!isForged() && !sent.contains(id)) breach("nothing-delivered-that-was-not-sent", host + " heard " + id);
         if (!delivered.add(host.index() + " " + host.boots() + " " + id))
             breach("no-rumor-delivered-twice", host + " heard " + id + " again");
     }

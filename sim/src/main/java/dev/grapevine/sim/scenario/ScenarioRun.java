@@ -83,7 +83,7 @@ public final class ScenarioRun {
             if (fault.kind().equals("join")) lastStartNanos = Math.max(lastStartNanos, fault.endsNanos());
         }
         sim.at(lastStartNanos + SETTLES_NANOS, () -> settledBytes = bytesSent());
-        state = new StateMeasures(sim, measures::breach, measures::isForged);
+        state = new StateMeasures(sim, measures::breach, measures::forgedNanos);
         if (!scenario.writes.isEmpty()) arrangeWrites(Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES));
         // Long runs need fewer samples.
         long sampleNanos = Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES);

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +38,7 @@ final class StateMeasures implements Observer {
 
     private final Simulation sim;
     private final BiConsumer<String, String> breach;
+    private final LongSupplier forgedNanos;
     private final StateHistory history;
     private final Spread delays = new Spread();
     private final Spread staleness = new Spread();
@@ -53,9 +54,13 @@ final class StateMeasures implements Observer {
     private boolean renewed; // the node took a new generation
     private boolean restoring; // restored values are not new
 
-    /** @param breach receives a rule and how it was broken */
-    StateMeasures(Simulation sim, BiConsumer<String, String> breach, BooleanSupplier isForged) {
-        history = new StateHistory(isForged);
+    /**
+     * @param breach receives a rule and how it was broken
+     * @param forgedNanos when a stranger last forged packets; -1 for never
+     */
+    StateMeasures(Simulation sim, BiConsumer<String, String> breach, LongSupplier forgedNanos) {
+        history = new StateHistory(() -> forgedNanos.getAsLong() >= 0);
+        this.forgedNanos = forgedNanos;
         this.sim = sim;
         this.breach = breach;
     }
@@ -141,6 +146,8 @@ final class StateMeasures implements Observer {
     private void ended(Host host, Wait wait, SeenBy by) {
         awaited.add(sim.nowNanos() - wait.sinceNanos);
         if (!(host.machine() instanceof NodeMachine asker)) return;
+        // Without a key, a stranger can confirm an open wait in the name of any member.
+        if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
         Origin origin = wait.update.origin();
         if (!origin.shared() && !origin.equals(asker.state().factsOrigin())) return; // written again in a new life
         for (Member member : asker.membership().members()) {

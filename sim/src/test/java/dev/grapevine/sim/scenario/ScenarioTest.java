@@ -49,7 +49,7 @@ class ScenarioTest {
 
     /** Seeds that once broke a rule. */
     @ParameterizedTest(name = "seed {0}")
-    @ValueSource(longs = {284, 340, 549, 4554, 4599, 5083, 10889, 98413})
+    @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})
     void theRulesForYearsHold(long seed) {
         assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().breaches())
                 .isEmpty();
