@@ -71,10 +71,14 @@ public final class GrapevineMetrics implements MeterBinder {
                     .baseUnit("bytes")
                     .register(registry);
         else if (PRESENT.contains(counter))
-            Gauge.builder(dotted(counter), this, value).tag("node", node.name()).register(registry);
+            Gauge.builder(dotted(counter), this, value)
+                    .tag("node", node.name())
+                    .description(Descriptions.of(counter))
+                    .register(registry);
         else
             FunctionCounter.builder(dotted(counter), this, value)
                     .tag("node", node.name())
+                    .description(Descriptions.of(counter))
                     .register(registry);
     }
 

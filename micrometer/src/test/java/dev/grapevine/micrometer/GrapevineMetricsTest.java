@@ -37,6 +37,10 @@ class GrapevineMetricsTest {
                     .isPositive();
             assertThat(registry.get("grapevine.state.lag").timeGauge().value(TimeUnit.SECONDS))
                     .isNotNegative();
+            assertThat(registry.getMeters())
+                    .allSatisfy(meter -> assertThat(meter.getId().getDescription())
+                            .as("the description of %s", meter.getId().getName())
+                            .isNotBlank());
         }
         assertThat(members("alive")).as("a scrape after the node is closed").isPositive();
     }
