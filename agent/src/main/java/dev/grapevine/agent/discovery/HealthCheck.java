@@ -8,16 +8,21 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,8 +166,23 @@ final class HealthCheck {
             if (CheckSpec.isSet(spec.tcp())) return tcp(String.valueOf(spec.tcp()), timeout);
             return script(spec.command(), timeout);
         } catch (IOException | IllegalArgumentException failed) {
-            return new Result(Health.CRITICAL, failed.toString());
+            return new Result(Health.CRITICAL, sentence(failed));
         }
+    }
+
+    /** The JDK's own messages are often a single word, or a chain of the names of its classes. */
+    private String sentence(Exception failed) {
+        Throwable root = failed;
+        while (root.getCause() != null) root = root.getCause();
+        return switch (failed) {
+            case SocketTimeoutException late ->
+                "no answer after " + spec.limit().toMillis() + " ms";
+            case UnknownHostException unknown -> "unknown host " + unknown.getMessage();
+            case ConnectException refused -> "nothing listens there (" + refused.getMessage() + ")";
+            case NumberFormatException noPort -> "the port is no number";
+            case SSLException tls -> "TLS failed: " + root.getMessage();
+            default -> "the check failed: " + Objects.requireNonNullElse(failed.getMessage(), "no reason is known");
+        };
     }
 
     private static Result tcp(String address, Duration timeout) throws IOException {

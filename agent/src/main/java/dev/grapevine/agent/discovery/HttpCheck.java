@@ -9,12 +9,14 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Proxy;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -102,9 +104,10 @@ final class HttpCheck {
         try {
             return reply.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
-            throw new IOException("no answer after " + spec.limit().toMillis() + " ms", late);
+            throw new SocketTimeoutException();
         } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed.getCause());
+            Throwable cause = Objects.requireNonNull(failed.getCause());
+            throw cause instanceof IOException known ? known : new IOException(cause.getMessage(), cause);
         } finally {
             reply.cancel(true);
         }

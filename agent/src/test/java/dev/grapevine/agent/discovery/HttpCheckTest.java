@@ -11,7 +11,9 @@ import dev.grapevine.agent.discovery.HealthCheck.Result;
 import dev.grapevine.agent.discovery.Registration.CheckSpec;
 import dev.grapevine.agent.web.Records;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
@@ -112,6 +114,22 @@ class HttpCheckTest {
     void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {
         assertThat(run("http://127.0.0.1:PORT/302?/200", Map.of("DisableRedirects", true)))
                 .isEqualTo(new Result(Health.CRITICAL, "HTTP 302 GET null"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            HTTP, http://127.0.0.1:1/,    1m,  nothing listens there (Connection refused)
+            HTTP, http://127.0.0.1:PORT/, 1ms, no answer after 1 ms
+            TCP,  127.0.0.1:1,            1m,  nothing listens there (Connection refused)
+            TCP,  127.0.0.1:http,         1m,  the port is no number
+            """)
+    void aFailureIsASentence(String kind, String address, String timeout, String output) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Map<String, Object> check =
+                    Map.of(kind, address.replace("PORT", "" + silent.getLocalPort()), "Timeout", timeout);
+            Registration service = Records.STRICT.from(Map.of("Name", "web", "Check", check), Registration.class);
+            assertThat(HealthCheck.of(service).getFirst().run()).isEqualTo(new Result(Health.CRITICAL, output));
+        }
     }
 
     @Test
