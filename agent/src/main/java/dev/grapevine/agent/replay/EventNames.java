@@ -4,13 +4,13 @@ import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.PathBroken;
-import dev.grapevine.node.NodeEvent;
+import dev.grapevine.sim.scenario.EventText;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Names events in words: {@code failed} and the other kinds of member changes, else the name of the type,
- * {@code rumor-received}.
+ * {@code path-broken}.
  */
 final class EventNames {
     private EventNames() {}
@@ -51,8 +51,7 @@ final class EventNames {
             case Rumor rumor ->
                 "rumor " + rumor.id() + " of " + rumor.origin() + " from " + rumor.from() + " after " + rumor.hops()
                         + " hops, " + rumor.payload().length + " bytes";
-            case NodeEvent.Remember(var addresses) -> "remembers " + addresses.size() + " addresses";
-            default -> event.toString();
+            default -> EventText.of(event);
         };
     }
 }

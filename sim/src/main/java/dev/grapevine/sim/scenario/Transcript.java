@@ -7,7 +7,6 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.node.NodeEvent;
 import dev.grapevine.node.NodeMachine;
 import dev.grapevine.sim.Drop;
 import dev.grapevine.sim.Host;
@@ -105,8 +104,7 @@ public final class Transcript implements Observer {
             case Rumor rumor ->
                 "gets rumor " + rumor.id() + " of " + rumor.origin() + " from " + name(rumor.from()) + " after "
                         + rumor.hops() + " hops";
-            case NodeEvent.Remember(var addresses) -> "remembers " + addresses.size() + " addresses";
-            default -> event.toString();
+            default -> EventText.of(event);
         };
     }
 }

@@ -1,0 +1,31 @@
+package dev.grapevine.sim.scenario;
+
+import dev.grapevine.call.Called;
+import dev.grapevine.core.Event;
+import dev.grapevine.node.NodeEvent;
+import dev.grapevine.query.Questioned;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.topic.TopicEvent;
+
+/** Names events for people. A record would print its bytes as an identity hash, which differs from run to run. */
+public final class EventText {
+    private EventText() {}
+
+    /** One line. Rumors and changes of members are left to the caller, who knows the names of nodes. */
+    public static String of(Event event) {
+        return switch (event) {
+            case NodeEvent.Remember(var addresses) -> "remembers " + addresses.size() + " addresses";
+            case StateEvent.Keep(var items) -> "stores " + items.size() + " entries of state";
+            case TopicEvent.Delivered message ->
+                "gets message " + message.sequence() + " of " + message.source().origin() + " on topic "
+                        + message.source().topic() + " after " + message.hops() + " hops" + size(message.bytes());
+            case Called call -> "gets call " + call.handler() + " of " + call.caller() + size(call.payload());
+            case Questioned query -> "gets query " + query.name() + " of " + query.asker() + size(query.payload());
+            default -> event.toString();
+        };
+    }
+
+    private static String size(byte[] payload) {
+        return ", " + payload.length + " bytes";
+    }
+}
