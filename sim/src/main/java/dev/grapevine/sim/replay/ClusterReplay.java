@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,7 @@ public final class ClusterReplay {
      * @param state how its replay ended; {@link Replay.State#SAME} if there was no difference
      * @param problem the difference or obstacle, in words; empty if there is none
      * @param startNanos in the cluster's time
-     * @param endNanos its last input, in the cluster's time
+     * @param endNanos in the cluster's time: its last input, or the end of the cluster if it ran until then
      * @param uncertaintyNanos the largest error of its times against the first node's; {@link Long#MAX_VALUE} if only
      *     the wall clock is known, since no datagram went both ways
      */
@@ -63,15 +64,31 @@ public final class ClusterReplay {
     /** A rumor with all its deliveries. */
     public record Route(String key, String origin, int payloadBytes, List<Heard> heard) {}
 
+    /** The nodes of one program are closed one after another, and each may have had no input for a while. */
+    private static final long CLOSING_NANOS = 250_000_000;
+
     private final List<NodeLog> logs;
+    private final long endNanos;
     private final Alignment alignment;
     private final List<Node> nodes = new ArrayList<>();
 
     private ClusterReplay(List<NodeLog> logs) {
         this.logs = logs;
         this.alignment = new Alignment(logs);
+        endNanos = IntStream.range(0, logs.size())
+                .mapToLong(this::lastInputNanos)
+                .max()
+                .orElseThrow();
+        List<Change> changes = changes();
         for (int i = 0; i < logs.size(); i++) {
             NodeLog log = logs.get(i);
+            long last = lastInputNanos(i);
+            // Others may detect a crash in less time than a program takes to close its nodes.
+            boolean stopped = last < endNanos - CLOSING_NANOS
+                    || changes.stream()
+                            .anyMatch(change -> change.status() == Status.FAILED
+                                    && change.atNanos() > last
+                                    && change.member().equals(log.name()));
             nodes.add(new Node(
                     log.name(),
                     log.folder,
@@ -79,7 +96,7 @@ public final class ClusterReplay {
                     log.state,
                     log.problem,
                     at(i, 0),
-                    at(i, log.endNanos),
+                    stopped ? last : endNanos,
                     log.ended,
                     alignment.uncertaintyNanos[i]));
         }
@@ -123,6 +140,10 @@ public final class ClusterReplay {
         return count;
     }
 
+    private long lastInputNanos(int node) {
+        return at(node, logs.get(node).endNanos);
+    }
+
     private long at(int node, long ownNanos) {
         return ownNanos + alignment.offsetNanos[node];
     }
@@ -139,9 +160,7 @@ public final class ClusterReplay {
 
     /** When the last recording ends, in the cluster's time. */
     public long endNanos() {
-        long end = 0;
-        for (Node node : nodes) end = Math.max(end, node.endNanos());
-        return end;
+        return endNanos;
     }
 
     /** Datagrams sent by all nodes. */
@@ -189,15 +208,17 @@ public final class ClusterReplay {
 
     /** The share of datagrams between running, recorded nodes that did not arrive. */
     double loss() {
-        Map<Address, List<Node>> byAddress = new HashMap<>(); // looked up, never iterated
-        for (Node node : nodes)
-            byAddress.computeIfAbsent(node.address(), none -> new ArrayList<>()).add(node);
+        Map<Address, List<Integer>> byAddress = new HashMap<>(); // looked up, never iterated
+        for (int i = 0; i < nodes.size(); i++)
+            byAddress
+                    .computeIfAbsent(nodes.get(i).address(), none -> new ArrayList<>())
+                    .add(i);
         long due = 0;
         for (int i = 0; i < logs.size(); i++)
             for (NodeLog.Datagram datagram : logs.get(i).sent) {
                 long sent = at(i, datagram.atNanos());
                 if (byAddress.getOrDefault(datagram.peer(), List.of()).stream()
-                        .anyMatch(to -> to.startNanos() <= sent && sent < to.endNanos())) due++;
+                        .anyMatch(to -> at(to, 0) <= sent && sent < lastInputNanos(to))) due++;
             }
         return due == 0 ? 0 : Math.max(0, 1 - (double) matched() / due);
     }

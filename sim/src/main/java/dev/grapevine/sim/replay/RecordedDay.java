@@ -26,8 +26,6 @@ public final class RecordedDay {
     private static final long DETECTION_NANOS = 10 * SECOND;
     /** Nodes that start so soon after the first one belong to the start of the cluster. */
     private static final long START_NANOS = 10 * SECOND;
-    /** The nodes of one program are closed one after another. */
-    private static final long CLOSING_NANOS = SECOND / 4;
 
     private final ClusterReplay replay;
     private final NodeSettings settings;
@@ -126,7 +124,7 @@ public final class RecordedDay {
     }
 
     private boolean ended(ClusterReplay.Node life) {
-        return life.endNanos() < endNanos - CLOSING_NANOS;
+        return life.endNanos() < endNanos;
     }
 
     private static String fault(String kind, long atNanos, long forNanos, double times) {
