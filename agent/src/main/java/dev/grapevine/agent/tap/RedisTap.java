@@ -107,12 +107,18 @@ final class RedisTap {
             for (Map.Entry<String, Future<List<Line>>> each : asked.entrySet())
                 try {
                     answers.put(each.getKey(), each.getValue().get());
-                    views.add(View.of(each.getKey(), doubts(answers.get(each.getKey()), names)));
+                    views.add(View.of(each.getKey(), listed(answers.get(each.getKey()), names)));
                 } catch (ExecutionException silent) {
                     views.add(View.silent(each.getKey(), reason(silent)));
                 }
         }
-        return new ClusterView("Redis", first.toString(), members, views, remarks(lines, answers, names), List.of());
+        return new ClusterView(
+                "Redis",
+                first.toString(),
+                members,
+                View.ofLists(views, List.of()),
+                remarks(lines, answers, names),
+                List.of());
     }
 
     /** The names of nodes by their ids. */
@@ -202,12 +208,15 @@ final class RedisTap {
         return line.slots().stream().filter(each -> !Line.isMove(each)).collect(Collectors.joining(","));
     }
 
-    private static Map<String, String> doubts(List<Line> lines, Map<String, String> names) {
-        Map<String, String> doubts = new TreeMap<>();
+    private static Map<String, String> listed(List<Line> lines, Map<String, String> names) {
+        Map<String, String> listed = new TreeMap<>();
+        // A node that was started anew has two lines with one address: the doubt counts.
         for (Line each : lines)
-            if (!each.status().equals("alive"))
-                doubts.put(names.getOrDefault(each.id(), each.address()), each.status());
-        return doubts;
+            listed.merge(
+                    names.getOrDefault(each.id(), each.address()),
+                    each.status(),
+                    (one, other) -> one.equals("alive") ? other : one);
+        return listed;
     }
 
     /** What an operator should look at: slots that nobody serves or that move, different views, equal epochs. */

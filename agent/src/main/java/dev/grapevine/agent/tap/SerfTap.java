@@ -108,25 +108,22 @@ final class SerfTap {
         List<View> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (NodeState each : some.subList(0, Math.min(MOST_ASKED, some.size())))
-                asked.add(threads.submit(() -> view(each, known)));
+                asked.add(threads.submit(() -> view(each)));
             for (Future<View> each : asked) views.add(each.get());
         } catch (ExecutionException fault) {
             throw new IllegalStateException(fault.getCause());
         }
         views.sort(Comparator.comparing(view -> view.members().getFirst()));
-        return views;
+        return View.ofLists(views, known.stream().map(NodeState::name).toList());
     }
 
-    private View view(NodeState member, List<NodeState> known) {
+    private View view(NodeState member) {
         try {
             PushPull state = ask(address(member));
             Set<String> left = new HashSet<>(serf(state).leftMembers());
-            Map<String, String> doubts = new TreeMap<>();
-            for (NodeState each : known) doubts.put(each.name(), "unknown"); // unless this member lists it
-            for (NodeState each : state.nodes())
-                if (each.state() == 0) doubts.remove(each.name());
-                else doubts.put(each.name(), status(each, left));
-            return View.of(member.name(), doubts);
+            Map<String, String> listed = new TreeMap<>();
+            for (NodeState each : state.nodes()) listed.put(each.name(), status(each, left));
+            return View.of(member.name(), listed);
         } catch (IOException | RuntimeException silent) { // one odd answer hides no other
             return View.silent(member.name(), String.valueOf(silent.getMessage()));
         }

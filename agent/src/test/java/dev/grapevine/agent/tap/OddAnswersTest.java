@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 
-/** What no real node says to a tap. */
+/** What real nodes say to a tap only for a moment, or never. */
 @Timeout(60)
 class OddAnswersTest {
     @ParameterizedTest
@@ -34,14 +34,30 @@ class OddAnswersTest {
                 ServerSocket odd = port()) {
             answer(first, line("a", first, "0-16382") + line("b", odd, "16383"));
             answer(odd, line("b", odd, slots));
-            RedisTap tap = new RedisTap(DefaultJedisClientConfig.builder()
-                    .autoNegotiateProtocol(false)
-                    .build());
-            assertThat(tap.look(HostAndPort.from(name(first))).views())
+            assertThat(look(first).views())
                     .filteredOn(each -> !each.error().isEmpty())
                     .flatExtracting(View::members)
                     .containsExactly(name(odd));
         }
+    }
+
+    @Test
+    void aNodeDoesNotBelieveAliveWhomItHasForgotten() throws Exception {
+        try (ServerSocket first = port();
+                ServerSocket other = port()) {
+            String both = line("a", first, "0-16382") + line("b", other, "16383");
+            answer(first, both);
+            answer(other, both + "c 127.0.0.1:1@1 master,fail - 0 0 1 disconnected\n");
+            assertThat(look(first).opinionsOf("127.0.0.1:1"))
+                    .containsExactly("failed in the view of " + name(other), "unknown in the view of " + name(first));
+        }
+    }
+
+    private static ClusterView look(ServerSocket first) throws Exception {
+        return new RedisTap(DefaultJedisClientConfig.builder()
+                        .autoNegotiateProtocol(false)
+                        .build())
+                .look(HostAndPort.from(name(first)));
     }
 
     @Test
