@@ -44,11 +44,13 @@ import picocli.CommandLine.ParameterException;
         mixinStandardHelpOptions = true,
         versionProvider = Main.VersionLine.class,
         synopsisSubcommandLabel = "COMMAND",
-        exitCodeList = {"0:done", "1:it failed", "2:wrong usage"},
         footer = {
-            "  grapevine demo               real nodes in this process, and a rumor that spreads",
-            "  grapevine members --at HOST  the members that a running node knows",
-            "  grapevine COMMAND --help     the options of a command, with examples"
+            "  # Real nodes in this process, and a rumor that spreads",
+            "  ./grapevine demo",
+            "  # The members that a running node knows",
+            "  ./grapevine members --at 127.0.0.1",
+            "  # The options of a command, with examples",
+            "  ./grapevine agent --help"
         })
 public final class Main {
     /** Register a command here. */
@@ -107,6 +109,11 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
+        return program(args).setOut(out).setErr(err).execute(args);
+    }
+
+    /** The command that {@code args} call, or all commands. */
+    static CommandLine program(String... args) {
         ErrorReport errors = new ErrorReport();
         Supplier<Object> called = args.length == 0 ? null : COMMANDS.get(args[0]);
         // It costs time to describe what is not called.
@@ -118,8 +125,6 @@ public final class Main {
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
         return program.setHelpSectionMap(help)
-                .setOut(out)
-                .setErr(err)
                 .registerConverter(int.class, new Numbers.Whole())
                 .registerConverter(Integer.class, new Numbers.Whole())
                 .registerConverter(double.class, new Numbers.Share())
@@ -127,16 +132,16 @@ public final class Main {
                 .registerConverter(Exchange.class, new DemoCommand.ExchangeConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(errors)
-                .setExecutionExceptionHandler(errors)
-                .execute(args);
+                .setExecutionExceptionHandler(errors);
     }
 
     /** Adds what all commands have in common. */
     private static void complete(CommandLine command) {
         command.getCommandSpec().versionProvider(new VersionLine());
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
-        if (!help.exitCodeList().isEmpty()) help.exitCodeListHeading("%nExit codes:%n");
-        if (help.footer().length > 0 && help.footerHeading().isEmpty()) help.footerHeading("%nExamples:%n");
+        if (help.exitCodeList().isEmpty())
+            help.exitCodeList(UsageMessageSpec.keyValuesMap("0:done", "1:it failed", "2:wrong usage"));
+        help.exitCodeListHeading("%nExit codes:%n").footerHeading("%nExamples:%n");
         command.getSubcommands().values().forEach(Main::complete);
     }
 

@@ -26,9 +26,9 @@ import picocli.CommandLine.Command;
             VerifyCommand.class
         },
         footer = {
-            "  One of 100 nodes crashes:",
-            "    grapevine sim run crash-ten --nodes 100 --seed 2",
-            "  An epidemic among a million nodes, beside theory:",
-            "    grapevine sim epidemic --nodes 1e6 --report out.html"
+            "  # One of 100 nodes crashes",
+            "  ./grapevine sim run crash-ten --nodes 100 --seed 2",
+            "  # An epidemic among a million nodes, beside theory",
+            "  ./grapevine sim epidemic --nodes 1e6 --report out.html"
         })
 final class SimCommand {}

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
         description = "Real nodes write to replicated state despite loss and a partition, and agree once it heals.",
         mixinStandardHelpOptions = true,
         exitCodeList = {"0:all nodes have the same state, and know it", "1:they do not", "2:wrong usage"},
-        footer = {"  grapevine demo state", "  grapevine demo state --nodes 30 --loss 20% --json"})
+        footer = {"  ./grapevine demo state", "  ./grapevine demo state --nodes 30 --loss 20% --json"})
 public final class StateDemo implements Callable<Integer> {
     private static final int ROUNDS = 12;
     private static final int CUT_ROUND = 4; // the partition lasts from this round to the last
@@ -119,7 +119,7 @@ public final class StateDemo implements Callable<Integer> {
             if (round == CUT_ROUND && count > 1) {
                 cut = true;
                 cutNanos = System.nanoTime();
-                output.printLine("the network is cut in two; both halves go on writing");
+                output.printLine("The network is cut in two; both halves go on writing");
             }
             for (int node = 0; node < count; node++) write(cluster, node, round, made);
             TimeUnit.MILLISECONDS.sleep(ROUND_MILLIS);
@@ -130,7 +130,7 @@ public final class StateDemo implements Callable<Integer> {
         double partition = cut ? millisSince(cutNanos) : 0;
         cut = false;
         long healed = System.nanoTime();
-        output.printLine("the network is whole after " + Numbers.millis(partition) + " and " + writes + " writes");
+        output.printLine("The network is whole after " + Numbers.millis(partition) + " and " + writes + " writes");
         double converged = awaitSameDigest(healed);
         long bytes = bytes() - bytesBefore;
         long differences = changes.get() - changesBefore;
@@ -221,7 +221,7 @@ public final class StateDemo implements Callable<Integer> {
     }
 
     private static Page page(Result result) {
-        return new Page("Replicated state on " + result.nodes() + " nodes, seed " + result.seed())
+        return new Page("\nReplicated state on " + result.nodes() + " nodes, seed " + result.seed())
                 .figures(result, "nodes", "seed", "converged")
                 .verdict(result.converged(), result.converged() ? "All nodes agree." : "The nodes do not agree.");
     }

@@ -193,9 +193,15 @@ final class Agent implements AutoCloseable {
         node.setTags(settings.tags());
     }
 
-    /** Where the agent answers, in one line. */
-    String describe() {
-        return node.name() + " is member " + node.address() + ", HTTP " + http + ", DNS " + dns;
+    /** Where an agent listens; {@code --json} prints this once it does. */
+    record Started(String name, String address, String http, String dns) {
+        String sentence() {
+            return name + " is member " + address + ", HTTP " + http + ", DNS " + dns;
+        }
+    }
+
+    Started started() {
+        return new Started(node.name(), node.address().toString(), http, dns);
     }
 
     Grapevine node() {

@@ -40,8 +40,11 @@ public final class AgentCommand implements Callable<Integer> {
         spec.usageMessage()
                 .description("Run a member for this host: services and their health, over HTTP and DNS like Consul.")
                 .footer(
-                        "  grapevine agent                                  alone on this computer, to try it",
-                        "  grapevine agent --bind 10.0.0.5 --join 10.0.0.4 --config /etc/grapevine.conf",
+                        "  # Alone on this computer, to try it",
+                        "  ./grapevine agent",
+                        "  # In a cluster",
+                        "  ./grapevine agent --bind 10.0.0.5 --join 10.0.0.4 --config /etc/grapevine.conf",
+                        "  # Register a service, and find it",
                         "  curl -X PUT -d '{\"Name\":\"web\",\"Port\":8080}' localhost:8500/v1/agent/service/register",
                         "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV");
         return spec.addOption(OptionSpec.builder("-h", "--help")
@@ -54,10 +57,7 @@ public final class AgentCommand implements Callable<Integer> {
                         .build())
                 .addOption(text("--name", "NAME", "Unique in the cluster (default: this host's name)."))
                 .addOption(text("--cluster", "NAME", "The cluster's name (default: default)."))
-                .addOption(text(
-                        "--key-file",
-                        "FILE",
-                        "A file with the cluster's key (default: the key in the variable GRAPEVINE_KEY)."))
+                .addOption(text("--key-file", "FILE", Keys.HELP))
                 .addOption(text(
                         "--bind", "ADDRESS[:PORT]", "Where other members reach this one (default: 127.0.0.1:7946)."))
                 .addOption(OptionSpec.builder("--join")
@@ -98,7 +98,11 @@ public final class AgentCommand implements Callable<Integer> {
         });
         String keyFile = given.matchedOptionValue("--key-file", null);
         if (keyFile != null)
-            options.put("key", Base64.getEncoder().encodeToString(Keys.first(Path.of(keyFile), output)));
+            options.put(
+                    "key",
+                    Base64.getEncoder()
+                            .encodeToString(
+                                    new Keys(Path.of(keyFile)).all(output).getFirst()));
         Path config = given.matchedOptionValue("--config", null);
         Supplier<Settings> sources = () -> Settings.of(options, config, System.getenv());
         Settings settings = output.checked(sources);

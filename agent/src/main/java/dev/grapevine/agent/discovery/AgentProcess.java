@@ -1,6 +1,7 @@
 package dev.grapevine.agent.discovery;
 
 import dev.grapevine.agent.report.Output;
+import dev.grapevine.agent.report.Page;
 import dev.grapevine.agent.serf.Signals;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ final class AgentProcess {
         Runtime runtime = Runtime.getRuntime();
         runtime.addShutdownHook(new Thread(agent::close));
         Signals.on("HUP", () -> reload(agent, started, sources, output));
-        output.printLine(agent.describe());
+        output.print(agent.started(), new Page(agent.started().sentence()));
         // Java 25 lets the heap grow to its limit before it looks for garbage among older objects.
         long heapBytes = runtime.totalMemory();
         while (!agent.awaitEnd(TIDY)) {

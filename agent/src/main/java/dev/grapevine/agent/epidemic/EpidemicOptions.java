@@ -55,11 +55,11 @@ final class EpidemicOptions {
     @Option(names = "--crash", paramLabel = "P", description = "Share of the nodes that are down (default: 0).")
     double crash = 0;
 
-    @Option(names = "--runs", paramLabel = "R", description = "How many runs (default: 100, fewer from 1e6 nodes on).")
+    @Option(names = "--runs", paramLabel = "N", description = "How many runs (default: 100, fewer from 1e6 nodes on).")
     @Nullable
     Integer runs;
 
-    @Option(names = "--threads", paramLabel = "T", description = "Threads; they change no result (default: all).")
+    @Option(names = "--threads", paramLabel = "N", description = "Threads; they change no result (default: all).")
     int threads = Runtime.getRuntime().availableProcessors();
 
     /** @throws IllegalArgumentException if an option is wrong; the message names it */

@@ -16,8 +16,10 @@ import dev.grapevine.sim.scenario.SwimStudy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -30,12 +32,12 @@ import picocli.CommandLine.Option;
         description = "Compare epidemics and failure detection with published figures; fail beyond 4 standard errors.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  Clusters up to 1000 nodes, in less than a minute:",
-            "    grapevine sim verify --quick",
-            "  All figures, up to 1e8 nodes, in some minutes:",
-            "    grapevine sim verify",
-            "  Lifeguard's whole sweep, in hours:",
-            "    grapevine sim verify --only lifeguard --cells 432 --repeats 10"
+            "  # Clusters up to 1000 nodes, in less than a minute",
+            "  ./grapevine sim verify --quick",
+            "  # All figures, up to 1e8 nodes, in some minutes",
+            "  ./grapevine sim verify",
+            "  # Lifeguard's whole sweep, in hours",
+            "  ./grapevine sim verify --only lifeguard --cells 432 --runs 10"
         })
 public final class VerifyCommand implements Callable<Integer> {
     private static final List<String> PARTS = List.of("epidemics", "swim", "lifeguard");
@@ -49,10 +51,10 @@ public final class VerifyCommand implements Callable<Integer> {
     @Option(names = "--cells", paramLabel = "N", description = "Combinations of the sweep, 1 to 432 (default: 12).")
     private int cells = 12;
 
-    @Option(names = "--repeats", paramLabel = "N", description = "Runs of each, 1 to 100 (default: ${DEFAULT-VALUE}).")
-    private int repeats = 1;
+    @Option(names = "--runs", paramLabel = "N", description = "Runs of each, 1 to 100 (default: ${DEFAULT-VALUE}).")
+    private int runs = 1;
 
-    @Option(names = "--threads", paramLabel = "T", description = "Threads; they change no result (default: all).")
+    @Option(names = "--threads", paramLabel = "N", description = "Threads; they change no result (default: all).")
     private int threads = Runtime.getRuntime().availableProcessors();
 
     @Mixin
@@ -120,9 +122,8 @@ public final class VerifyCommand implements Callable<Integer> {
         if (threads < 1 || threads > 1024) throw output.wrong("--threads must be within 1 to 1024, not " + threads);
         if (only != null && !PARTS.contains(only))
             throw output.wrong("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
-        if (cells < 1 || cells > LifeguardSweep.CELLS || repeats < 1 || repeats > 100)
-            throw output.wrong(
-                    "--cells must be within 1 to " + LifeguardSweep.CELLS + " and --repeats within 1 to 100");
+        if (cells < 1 || cells > LifeguardSweep.CELLS || runs < 1 || runs > 100)
+            throw output.wrong("--cells must be within 1 to " + LifeguardSweep.CELLS + " and --runs within 1 to 100");
         long seed = output.seed(1);
         try (Interruption interruption = new Interruption()) {
             List<Line> epidemics = does("epidemics") ? epidemics(seed, interruption) : List.of();
@@ -175,9 +176,9 @@ public final class VerifyCommand implements Callable<Integer> {
         List<LifeguardSweep.Row> rows = new ArrayList<>(LifeguardSweep.published());
         for (LifeguardSweep.Variant variant : LifeguardSweep.Variant.values()) {
             if (interruption.asked().get()) break;
-            try (Progress progress = output.progress("lifeguard", (long) cells * repeats)) {
+            try (Progress progress = output.progress("lifeguard", (long) cells * runs)) {
                 rows.add(LifeguardSweep.run(
-                        variant, cells, repeats, seed, threads, progress::at, interruption.asked()::get));
+                        variant, cells, runs, seed, threads, progress::at, interruption.asked()::get));
             }
         }
         return rows.stream().filter(row -> row.runs() > 0).map(Lifeguard::of).toList();
@@ -185,7 +186,14 @@ public final class VerifyCommand implements Callable<Integer> {
 
     private static Page page(Result result) {
         Page page = new Page("The simulator beside published figures, seed " + result.seed());
-        page.records("Epidemics", result.table(), "comparedWith", "note", "sd");
+        // One table for all would be wider than a screen.
+        result.table().stream()
+                .collect(Collectors.groupingBy(
+                        line -> "Epidemics: " + line.spread() + ", " + line.clock() + " clock",
+                        LinkedHashMap::new,
+                        Collectors.toList()))
+                .forEach((heading, lines) ->
+                        page.records(heading, lines, "spread", "clock", "comparedWith", "note", "sd"));
         page.records("SWIM's failure detection", result.swim(), "sd");
         page.records("Lifeguard's sweep", result.lifeguard());
         // Each reason appears once.

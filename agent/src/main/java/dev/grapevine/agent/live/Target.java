@@ -13,9 +13,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.security.SecureRandom;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The node that a command asks. */
@@ -23,7 +23,6 @@ final class Target {
     private static final int DEFAULT_PORT = 7946;
     private static final int TIMEOUT_MILLIS = 5_000;
     private static final int CLOSING_MILLIS = 200;
-    private static final String KEY_VARIABLE = "GRAPEVINE_KEY";
 
     @Option(
             names = "--at",
@@ -34,11 +33,8 @@ final class Target {
     @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
     private String cluster = "default";
 
-    @Option(
-            names = "--key-file",
-            paramLabel = "FILE",
-            description = "A file with the cluster's key (default: the key in the variable " + KEY_VARIABLE + ").")
-    private @Nullable Path keyFile;
+    @Mixin
+    private Keys keys = new Keys();
 
     /**
      * Asks the node about one member, or about all if {@code member} is empty.
@@ -46,9 +42,10 @@ final class Target {
      * @throws IOException if there is no answer; the message says what to do
      */
     Report ask(String member, Output output) throws IOException {
-        KeyRing keys = keys(output);
+        List<byte[]> given = keys.all(output);
+        KeyRing ring = given.isEmpty() ? null : KeyRing.of(given.getFirst());
         InetSocketAddress address = output.address(at, DEFAULT_PORT);
-        Inquiry inquiry = new Inquiry(cluster, keys, new SecureRandom().nextLong(), member);
+        Inquiry inquiry = new Inquiry(cluster, ring, new SecureRandom().nextLong(), member);
         boolean greeted = false;
         try (Socket socket = new Socket()) {
             socket.connect(address, TIMEOUT_MILLIS);
@@ -57,7 +54,7 @@ final class Target {
             while (true) {
                 socket.getOutputStream().write(inquiry.next());
                 int count = socket.getInputStream().read(piece);
-                if (count < 0) throw new IOException(hungUp(address, refusal(keys != null, greeted)));
+                if (count < 0) throw new IOException(hungUp(address, refusal(ring != null, greeted)));
                 greeted = true;
                 Report report = inquiry.received(ByteBuffer.wrap(piece, 0, count));
                 if (report != null) return report;
@@ -73,7 +70,7 @@ final class Target {
                     switch (foreign.reason()) {
                         case OTHER_CLUSTER ->
                             at + " belongs to another cluster than \"" + cluster + "\": see --cluster";
-                        case WRONG_PROTECTION -> at + " wants the cluster's key: set " + KEY_VARIABLE;
+                        case WRONG_PROTECTION -> at + " wants the cluster's key: set " + Keys.VARIABLE;
                         default -> at + " does not speak Grapevine's protocol, or another version of it";
                     });
         } catch (RecordingException different) {
@@ -98,16 +95,6 @@ final class Target {
 
     private String refusal(boolean sealed, boolean greeted) {
         if (!sealed) return at + " refuses the question: is its cluster called \"" + cluster + "\"? See --cluster";
-        return at + (greeted ? " does not know this key" : " has no key: unset " + KEY_VARIABLE);
-    }
-
-    private @Nullable KeyRing keys(Output output) throws IOException {
-        String text = System.getenv(KEY_VARIABLE);
-        try {
-            if (keyFile != null) return KeyRing.of(Keys.first(keyFile, output));
-            return text == null || text.isBlank() ? null : KeyRing.of(Keys.key(text.strip(), KEY_VARIABLE));
-        } catch (RecordingException wrong) {
-            throw output.wrong(wrong.getMessage());
-        }
+        return at + (greeted ? " does not know this key" : " has no key: unset " + Keys.VARIABLE);
     }
 }

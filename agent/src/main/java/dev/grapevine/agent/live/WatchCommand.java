@@ -1,6 +1,7 @@
 package dev.grapevine.agent.live;
 
 import dev.grapevine.agent.ExitCode;
+import dev.grapevine.agent.report.Numbers;
 import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.report.Pace;
 import dev.grapevine.agent.report.Page;
@@ -9,7 +10,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +23,10 @@ import picocli.CommandLine.Mixin;
 @Command(
         description = "Print each member that joins, leaves, fails or returns, as a running node sees it.",
         mixinStandardHelpOptions = true,
-        footer = {"  grapevine watch --at 10.0.0.5:7946", "  grapevine watch --at 10.0.0.5:7946 --json"})
+        footer = {"  ./grapevine watch --at 10.0.0.5:7946", "  ./grapevine watch --at 10.0.0.5:7946 --json"})
 public final class WatchCommand implements Callable<Integer> {
     private static final String FORGOTTEN = "forgotten";
+    private static final int REPORTED = 1_000; // the latest changes
 
     @Mixin
     private Target target = new Target();
@@ -33,11 +37,11 @@ public final class WatchCommand implements Callable<Integer> {
     @Mixin
     private Output output = new Output();
 
+    private final List<Change> changes = new ArrayList<>();
     private @Nullable Map<String, Report.Known> before;
 
     /** The JSON document of one change; {@code before} is the earlier status, null for a new member. */
-    private record Change(
-            Instant at, String name, @Nullable String before, String status, String address, String why) {}
+    private record Change(String at, String name, @Nullable String before, String status, String address, String why) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -51,10 +55,16 @@ public final class WatchCommand implements Callable<Integer> {
         Map<String, Report.Known> now = new LinkedHashMap<>();
         for (Report.Known each : report.members()) now.put(each.name(), each);
         before = now;
-        if (known == null) {
-            output.printLine(report.node() + " knows " + report.known() + " members; changes follow");
-            return;
-        }
+        if (known == null)
+            output.printLine(report.node() + " knows " + Numbers.count(report.known(), "member") + "; changes follow");
+        else compare(known, now);
+        if (output.isReported())
+            output.writeReport(MembersCommand.page(report)
+                    .records("What happened", changes)
+                    .html());
+    }
+
+    private void compare(Map<String, Report.Known> known, Map<String, Report.Known> now) {
         for (Report.Known each : now.values()) {
             Report.Known old = known.remove(each.name());
             if (old == null
@@ -64,11 +74,19 @@ public final class WatchCommand implements Callable<Integer> {
         for (Report.Known gone : known.values()) show(gone, gone, FORGOTTEN);
     }
 
-    private void show(Report.@Nullable Known old, Report.Known member, String status) throws IOException {
-        Instant at = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    private void show(Report.@Nullable Known old, Report.Known member, String status) {
+        String at = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
         String why = status.equals(FORGOTTEN) ? "" : String.join("", member.why());
         Change change = new Change(at, member.name(), old == null ? null : old.status(), status, member.address(), why);
-        String line = at + " " + member.name() + " at " + member.address() + " is " + status;
-        output.show(change, new Page(why.isEmpty() ? line : line + ": " + why), true);
+        if (output.isJson()) output.print(change, new Page(""));
+        else
+            output.printLine(Page.event(
+                    at,
+                    member.name(),
+                    status,
+                    "its address is " + member.address(),
+                    why.isEmpty() ? List.of() : List.of(why)));
+        if (changes.size() == REPORTED) changes.removeFirst();
+        changes.add(change);
     }
 }

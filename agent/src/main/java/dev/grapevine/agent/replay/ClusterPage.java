@@ -1,6 +1,7 @@
 package dev.grapevine.agent.replay;
 
 import dev.grapevine.agent.report.Numbers;
+import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.report.Page;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.replay.ClusterReplay;
@@ -44,9 +45,9 @@ final class ClusterPage {
         return page.verdict(
                 result.verdict().equals("same"),
                 switch (result.verdict()) {
-                    case "same" -> "every node did the same again, byte for byte";
-                    case "different" -> "DIFFERENT: a defect, or other code than was recorded";
-                    default -> "incomplete: not every node could be replayed to its end";
+                    case "same" -> "Every node did the same again, byte for byte.";
+                    case "different" -> "DIFFERENT: a defect, or other code than was recorded.";
+                    default -> "Incomplete: not every node could be replayed to its end.";
                 });
     }
 
@@ -56,7 +57,8 @@ final class ClusterPage {
                 .mapToInt(node -> node.name().length())
                 .max()
                 .orElse(0);
-        page.plain("\nMembers as each node sees them: A alive, s suspect, F failed, L left, . unknown");
+        page.plain("\n" + Output.strong("Who believes what of whom")
+                + ": A alive, s suspect, F failed, L left, . unknown");
         for (ClusterResult.NodeLine node : result.nodes()) {
             StringBuilder line = new StringBuilder(
                     "  " + node.name() + " ".repeat(width - node.name().length()));
@@ -81,7 +83,7 @@ final class ClusterPage {
         return switch (status) {
             case "alive" -> "A";
             case "suspect" -> "s";
-            case "failed" -> "F";
+            case "failed" -> Output.bad("F");
             case "left" -> "L";
             default -> ".";
         };
@@ -90,7 +92,8 @@ final class ClusterPage {
     private void rumor(ClusterResult.RumorLine rumor, int nodes) {
         List<ClusterResult.HeardLine> heard = rumor.heard();
         double began = heard.getFirst().seconds();
-        page.plain("\nRumor " + rumor.key() + " of " + rumor.origin() + ", " + rumor.payloadBytes() + " bytes: at "
+        page.plain("\n" + Output.strong("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
+                + " bytes: at "
                 + heard.size() + " of " + nodes + " nodes within "
                 + Numbers.millis(1e3 * (heard.getLast().seconds() - began)));
         page.paths(

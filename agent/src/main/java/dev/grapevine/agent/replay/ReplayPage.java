@@ -3,6 +3,7 @@ package dev.grapevine.agent.replay;
 import dev.grapevine.agent.report.Numbers;
 import dev.grapevine.agent.report.Page;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -45,25 +46,33 @@ final class ReplayPage {
                     "at input #" + broke.input() + ", " + Numbers.text(broke.seconds()) + " s: " + broke.sentence());
         page.figures(figures);
         if (broke != null) broke.why().forEach(page::text);
-        page.records(
+        page.table(
                 replayed
                         ? "Members as " + result.node() + " saw them at " + Numbers.text(result.seconds()) + " s"
                         : "What " + result.node() + " recorded about members until " + Numbers.text(result.seconds())
                                 + " s",
-                result.members());
+                List.of("name", "status", "address", "incarnation", "why"),
+                result.members().stream()
+                        .map(each -> List.of(
+                                each.name(),
+                                each.status(),
+                                each.address(),
+                                Long.toString(each.incarnation()),
+                                each.note()))
+                        .toList());
         boolean good = result.verdict().equals("same") || result.verdict().equals("stopped");
         return page.verdict(good, verdict(result));
     }
 
     private static String verdict(ReplayResult result) {
         return switch (result.verdict()) {
-            case "same" -> "the same, byte for byte: every effect is as it was recorded";
-            case "stopped" -> "the same, byte for byte, up to here; the recording goes on";
-            case "different" -> "DIFFERENT: a defect, or other code than was recorded";
+            case "same" -> "The same, byte for byte: every effect is as it was recorded.";
+            case "stopped" -> "The same, byte for byte, up to here; the recording goes on.";
+            case "different" -> "DIFFERENT: a defect, or other code than was recorded.";
             default ->
                 result.inputs() == 0
-                        ? "not replayed: " + result.obstacle()
-                        : "incomplete: the same up to here; " + result.obstacle();
+                        ? "Not replayed: " + result.obstacle()
+                        : "Incomplete: the same up to here; " + result.obstacle();
         };
     }
 
@@ -75,7 +84,8 @@ final class ReplayPage {
         return counts.isEmpty()
                 ? ""
                 : counts.entrySet().stream()
-                        .map(each -> each.getValue() + " " + each.getKey())
+                        .map(each -> each.getValue() + " "
+                                + Page.words(each.getKey()).strip())
                         .collect(Collectors.joining(", ", ": ", ""));
     }
 }

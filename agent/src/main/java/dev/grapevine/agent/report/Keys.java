@@ -10,30 +10,42 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
+import picocli.CommandLine.Option;
 
-/** Reads the keys of an encrypted cluster from files. On the command line every process could read them. */
+/**
+ * The keys of an encrypted cluster, from files or from a variable. On the command line every process could read them.
+ */
 public final class Keys {
+    public static final String VARIABLE = "GRAPEVINE_KEY";
+    public static final String HELP =
+            "A file with the cluster's key, or one key a line (default: the variable " + VARIABLE + ").";
     private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{64}");
 
-    private Keys() {}
+    @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
+    private List<Path> files = new ArrayList<>();
 
-    /** The first key in the file of {@code --key-file}. A file without one counts as a wrong command line. */
-    public static byte[] first(Path file, Output output) throws IOException {
+    /** For {@code @Mixin}. */
+    public Keys() {}
+
+    /** For a command without annotations. */
+    public Keys(Path file) {
+        files.add(file);
+    }
+
+    /** The keys in the files, else that in the variable, else none. A bad key counts as a wrong command line. */
+    public List<byte[]> all(Output output) throws IOException {
         try {
-            List<byte[]> keys = read(List.of(file));
-            if (keys.isEmpty()) throw output.wrong("--key-file " + file + " is empty");
-            return keys.getFirst();
+            String text = System.getenv().getOrDefault(VARIABLE, "").strip();
+            if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(key(text, VARIABLE));
+            List<byte[]> keys = read();
+            if (keys.isEmpty()) throw output.wrong("--key-file " + files.getFirst() + " is empty");
+            return keys;
         } catch (RecordingException wrong) {
             throw output.wrong(wrong.getMessage());
         }
     }
 
-    /**
-     * The keys in these files.
-     *
-     * @throws RecordingException if a file holds no key; the message names the file and the line
-     */
-    public static List<byte[]> read(List<Path> files) throws IOException {
+    private List<byte[]> read() throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file) || Files.isDirectory(file))
@@ -61,7 +73,7 @@ public final class Keys {
      * @param place where the text stands, for the error
      * @throws RecordingException if it is no key
      */
-    public static byte[] key(String text, String place) {
+    private static byte[] key(String text, String place) {
         if (HEX.matcher(text).matches()) return HexFormat.of().parseHex(text);
         try {
             byte[] key = Base64.getDecoder().decode(text);

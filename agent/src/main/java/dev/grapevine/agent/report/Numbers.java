@@ -18,14 +18,14 @@ public final class Numbers {
 
     private Numbers() {}
 
-    /** Five digits of a fraction, all digits of a whole number, a dash for an unknown value. */
+    /** Five digits of a fraction below 1,000, all whole digits of other numbers, a dash for an unknown value. */
     public static String text(@Nullable Object value) {
         return switch (value) {
             case null -> "–";
             case Double number when !Double.isFinite(number) -> "–";
             case Double number
             when number == Math.rint(number) && Math.abs(number) < 1e15 -> text((long) (double) number);
-            case Double number when Math.abs(number) >= 10_000 -> text(Math.round(number));
+            case Double number when Math.abs(number) >= 1_000 -> text(Math.round(number));
             case Double number when Math.abs(number) < 1e-4 -> String.format(Locale.ROOT, "%.2e", number);
             case Double number ->
                 new BigDecimal(number, new MathContext(DIGITS))

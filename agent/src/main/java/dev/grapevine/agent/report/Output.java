@@ -4,6 +4,8 @@ import dev.grapevine.agent.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -25,8 +27,8 @@ import tools.jackson.databind.json.JsonMapper;
 public class Output {
     private static final String JSON = "Print one JSON document instead of text.";
     private static final String NO_COLOR = "Print no colors, even on a terminal.";
-    private static final String REPORT = "Also write an HTML page that needs no network.";
-    private static final String PAINT = "\u001b\\[(?:[012]|3[12])m"; // what paint() writes; other codes can hide text
+    private static final String PAINT =
+            "\u001b\\[(?:[012]|38;5;(?:28|130|196))m"; // what paint() writes; others can hide text
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
@@ -48,19 +50,13 @@ public class Output {
         spec = given.commandSpec();
         json = given.hasMatchedOption("--json");
         noColor = given.hasMatchedOption("--no-color");
-        report(given.matchedOptionValue("--report", (Path) null));
     }
 
-    /** What the annotations of this class say, for {@link #Output(ParseResult)}. */
+    /** The options for {@link #Output(ParseResult)}: those of this class, without {@code --report}. */
     public static List<OptionSpec> options() {
         return List.of(
                 OptionSpec.builder("--json").description(JSON).build(),
-                OptionSpec.builder("--no-color").description(NO_COLOR).build(),
-                OptionSpec.builder("--report")
-                        .type(Path.class)
-                        .paramLabel("FILE")
-                        .description(REPORT)
-                        .build());
+                OptionSpec.builder("--no-color").description(NO_COLOR).build());
     }
 
     /** The same with a seed, for commands that use random numbers. */
@@ -86,7 +82,7 @@ public class Output {
     }
 
     /** Checked before any long work begins. */
-    @Option(names = "--report", paramLabel = "FILE", description = REPORT)
+    @Option(names = "--report", paramLabel = "FILE", description = "Also write an HTML page that needs no network.")
     final void report(@Nullable Path file) {
         report = file;
         if (file != null) checkFile("--report", file);
@@ -110,8 +106,10 @@ public class Output {
             Files.createDirectories(directory);
             Files.delete(Files.createTempFile(directory, ".try", null));
         } catch (IOException unusable) {
-            throw wrong(option + " " + directory + ": cannot write there ("
-                    + unusable.getClass().getSimpleName() + ": " + unusable.getMessage() + ")");
+            String why = unusable instanceof AccessDeniedException
+                    ? "permission denied"
+                    : unusable instanceof FileAlreadyExistsException ? "it is a file" : unusable.getMessage();
+            throw wrong(option + " " + directory + ": cannot write there (" + why + ")");
         }
     }
 
@@ -244,23 +242,36 @@ public class Output {
         return text.replaceAll("(?!" + PAINT + ")[\\p{Cc}&&[^\n\t]]", "?");
     }
 
+    // The basic green is pale on white, and the basic red dim on black. These three of the 256 colors read well on
+    // both.
     public static String good(String text) {
-        return paint(32, text);
+        return paint("38;5;28", text);
     }
 
     public static String bad(String text) {
-        return paint(31, text);
+        return paint("38;5;196", text);
+    }
+
+    /** The status of a member, in the color that it has on pages. Other words stay as they are. */
+    public static String status(String word) {
+        return switch (word) {
+            case "alive" -> good(word);
+            case "suspect", "suspected" -> paint("38;5;130", word);
+            case "failed" -> bad(word);
+            case "left" -> faint(word);
+            default -> word;
+        };
     }
 
     public static String strong(String text) {
-        return paint(1, text);
+        return paint("1", text);
     }
 
     public static String faint(String text) {
-        return paint(2, text);
+        return paint("2", text);
     }
 
-    private static String paint(int code, String text) {
+    private static String paint(String code, String text) {
         return "\u001b[" + code + "m" + text + "\u001b[0m";
     }
 }

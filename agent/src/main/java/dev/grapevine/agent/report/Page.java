@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,9 +29,6 @@ public final class Page {
 
     /** The colors and controls of all pages, among the resources. */
     public static final String THEME = "/dev/grapevine/agent/report/theme.css";
-
-    /** The states of a member; the theme has a color for each. */
-    private static final Set<String> STATES = Set.of("alive", "suspect", "failed", "left");
 
     /** A longer cell does not widen its column, or one member could make the rows of all others huge. */
     private static final int WIDEST = 200;
@@ -71,6 +67,16 @@ public final class Page {
     public Page plain(String line) {
         text.append(line).append('\n');
         return this;
+    }
+
+    /** An event and its evidence, for the terminal alone: in the words and order of the agent's page. */
+    public static String event(String time, String subject, String kind, String sentence, List<String> evidence) {
+        // A line break in a member's name or event could forge an event.
+        return Stream.concat(
+                        Stream.of(Output.faint(time) + " " + subject + " " + Output.status(kind) + ": " + sentence),
+                        evidence.stream().map(fact -> "  " + Output.faint(fact)))
+                .map(line -> line.replace('\n', ' '))
+                .collect(Collectors.joining("\n"));
     }
 
     /** Single figures, each with its name. */
@@ -178,7 +184,7 @@ public final class Page {
         body.append("<tr>");
         for (int i = 0; i < numbers.length; i++) {
             String cell = cells.get(i);
-            String style = STATES.contains(cell) ? "text " + cell : "text";
+            String style = Output.status(cell).equals(cell) ? "text" : "text " + cell;
             body.append("<" + kind + (numbers[i] ? ">" : " class=\"" + style + "\">"))
                     .append(escaped(cell))
                     .append("</" + kind + ">");
@@ -190,7 +196,7 @@ public final class Page {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
             String space = " ".repeat(Math.max(0, widths[i] - cells.get(i).length()));
-            line.append(numbers[i] ? space + cells.get(i) : cells.get(i) + space)
+            line.append(numbers[i] ? space + cells.get(i) : Output.status(cells.get(i)) + space)
                     .append("  ");
         }
         return line.toString().stripTrailing();

@@ -13,8 +13,7 @@ import picocli.CommandLine.Unmatched;
 /** Lists {@code serf} among the commands of {@code grapevine}. {@link SerfMain} reads everything after it. */
 @Command(
         description = "Speak Serf: an agent and client commands like those of the program 'serf'.",
-        footerHeading = "%n",
-        footer = "Its commands, flags and exit codes are serf's: see 'grapevine serf --help'.")
+        footer = "  ./grapevine serf --help")
 public final class SerfCommands implements Callable<Integer> {
     public static final String NAME = "serf";
 

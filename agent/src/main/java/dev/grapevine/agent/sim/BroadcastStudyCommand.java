@@ -25,16 +25,16 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         exitCodeList = {"0:every figure is as expected", "1:one is not", "2:wrong usage"},
         footer = {
-            "  A thousand nodes, in a minute:",
-            "    grapevine sim broadcast --nodes 1000",
-            "  The papers' 10,000 nodes, in some minutes:",
-            "    grapevine sim broadcast",
-            "  One part alone:",
-            "    grapevine sim broadcast --only crashes --crash 70,80,90 --nodes 2000",
-            "  Partial views alone, 90 % of which stop:",
-            "    grapevine sim broadcast --only views --nodes 100000",
-            "  10,000 messages a second to 50 nodes:",
-            "    grapevine sim broadcast --only storm"
+            "  # A thousand nodes, in a minute",
+            "  ./grapevine sim broadcast --nodes 1000",
+            "  # The papers' 10,000 nodes, in some minutes",
+            "  ./grapevine sim broadcast",
+            "  # One part alone",
+            "  ./grapevine sim broadcast --only crashes --crash 70%,80%,90% --nodes 2000",
+            "  # Partial views alone, 90 % of which stop",
+            "  ./grapevine sim broadcast --only views --nodes 100000",
+            "  # 10,000 messages a second to 50 nodes",
+            "  ./grapevine sim broadcast --only storm"
         })
 public final class BroadcastStudyCommand implements Callable<Integer> {
     private static final List<String> PARTS = List.of("ways", "crashes", "partition", "storm", "views");
@@ -51,8 +51,8 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
             names = "--crash",
             paramLabel = "P",
             split = ",",
-            description = "Percentages that stop at once, 1 to 99 (default: 10,20,30,40,50,60,70,80,90,95).")
-    private int[] crash = {10, 20, 30, 40, 50, 60, 70, 80, 90, 95};
+            description = "Shares of the nodes that stop at once, 1%% to 99%% (default: ten from 10%% to 95%%).")
+    private double[] crash = {0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9, 0.95};
 
     @Option(names = "--only", paramLabel = "PART", description = "ways, crashes, partition, storm or views.")
     private @Nullable String only;
@@ -77,8 +77,7 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (only != null && !PARTS.contains(only))
             throw output.wrong("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
-        for (int percent : crash)
-            if (percent < 1 || percent > 99) throw output.wrong("--crash is " + percent + ": give 1 to 99");
+        for (double share : crash) output.within("--crash", share, 0.01, 0.99);
         long seed = output.seed(1);
         BroadcastStudy study = output.checked(() -> new BroadcastStudy(nodes, messages, seed));
         Result result;
@@ -128,7 +127,8 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
 
     private List<Crash> crashes(BroadcastStudy study, Progress progress) {
         List<Crash> rows = new ArrayList<>();
-        for (int percent : crash) {
+        for (double share : crash) {
+            int percent = (int) Math.round(share * 100);
             Crash row = study.crash(percent);
             rows.add(row);
             progress.step();

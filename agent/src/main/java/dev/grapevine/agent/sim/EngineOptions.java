@@ -10,10 +10,7 @@ import picocli.CommandLine.Option;
 
 /** Where many simulations run. */
 final class EngineOptions {
-    @Option(
-            names = {"--threads", "--jobs"},
-            paramLabel = "T",
-            description = "Runs side by side (default: one per processor).")
+    @Option(names = "--threads", paramLabel = "N", description = "Threads; they change no result (default: all).")
     int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
         name = "hunt",
         description = "Look for a seed that breaks a rule, make its run small, and print how to replay it.",
         mixinStandardHelpOptions = true,
-        footer = {"  grapevine sim hunt swarm --seeds 1000", ScenarioOptions.LIST})
+        footer = {"  ./grapevine sim hunt swarm --seeds 1000", ScenarioOptions.LIST})
 public final class HuntCommand implements Callable<Integer> {
     @Mixin
     private ScenarioOptions options = new ScenarioOptions();
@@ -35,10 +35,7 @@ public final class HuntCommand implements Callable<Integer> {
     @Option(names = "--seeds", paramLabel = "N", required = true, description = "How many seeds to run.")
     private long seeds;
 
-    @Option(
-            names = {"--seed", "--first"},
-            paramLabel = "S",
-            description = "The first of them (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seed", paramLabel = "N", description = "The first seed (default: ${DEFAULT-VALUE}).")
     private long first = 1;
 
     @Mixin

@@ -36,7 +36,10 @@ import picocli.CommandLine.Parameters;
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
         },
         mixinStandardHelpOptions = true,
-        footer = {"  grapevine sim what-if rec --nodes x10 --set probe.interval=2s"})
+        footer = {
+            "  ./grapevine demo --kill 1 --record rec",
+            "  ./grapevine sim what-if rec --nodes x10 --set probe.interval=2s"
+        })
 public final class WhatIfCommand implements Callable<Integer> {
     @Parameters(paramLabel = "RECORDING", description = "The directory with the recordings of all nodes.")
     private Path recording = Path.of("");
@@ -50,8 +53,8 @@ public final class WhatIfCommand implements Callable<Integer> {
             description = "Change a value of the scenario, as in 'sim run'; probe.interval stands for settings.probe.")
     private Map<String, String> set = new LinkedHashMap<>();
 
-    @Option(names = "--key-file", paramLabel = "FILE", description = "Keys of an encrypted cluster, one in a line.")
-    private List<Path> keyFiles = new ArrayList<>();
+    @Mixin
+    private Keys keys = new Keys();
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
@@ -75,8 +78,7 @@ public final class WhatIfCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         RecordedDay day;
         try {
-            day = ClusterReplay.of(recording, KeyFinder.among(Keys.read(keyFiles)))
-                    .day();
+            day = ClusterReplay.of(recording, KeyFinder.among(keys.all(output))).day();
         } catch (MissingKeyException missing) {
             throw output.wrong(missing.getMessage() + " (give it with --key-file)");
         } catch (RecordingException bad) {

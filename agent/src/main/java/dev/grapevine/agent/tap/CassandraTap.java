@@ -82,7 +82,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         String why = contact + ": " + trouble.sentence();
         return switch (trouble) {
             case MUTE ->
-                why + ". The observer's address is " + observer.address() + "; --listen and --advertise name another";
+                why + ". The observer's address is " + observer.address() + "; --bind and --advertise name another";
             case HUNG_UP, ENCRYPTED -> why + ". See --tls";
             case OTHER_CLUSTER -> why + ". See --cluster and --partitioner";
             default -> why;
@@ -114,15 +114,15 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         String sentence;
         switch (event) {
             case CassandraEvent.Seen seen -> {
-                kind = "seen";
+                kind = "joined";
                 sentence = "the cluster has a new node";
             }
             case CassandraEvent.Up up -> {
-                kind = "up";
+                kind = "alive";
                 sentence = "it is up";
             }
             case CassandraEvent.Down down -> {
-                kind = "down";
+                kind = "failed";
                 sentence = "it is down";
             }
             case CassandraEvent.Restarted restarted -> {
@@ -130,7 +130,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
                 sentence = "it was started anew";
             }
             case CassandraEvent.Changed(Address endpoint, String name, String before, String after, Evidence how) -> {
-                kind = "changed";
+                kind = "updated";
                 sentence = name + (before.isEmpty() ? " is " : " was " + before + ", now ") + after;
             }
             case CassandraEvent.Forgotten forgotten -> {

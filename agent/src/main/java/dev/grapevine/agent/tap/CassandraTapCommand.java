@@ -25,9 +25,9 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
-            "  grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
-            "  grapevine tap cassandra 10.0.0.5 --cluster prod --listen 10.0.0.9:7099 --once --json"
+            "  ./grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
+            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
+            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
 public final class CassandraTapCommand implements Callable<Integer> {
     private static final int PORT = 7000;
@@ -52,10 +52,10 @@ public final class CassandraTapCommand implements Callable<Integer> {
     private String partitioner = Partitioner.MURMUR3.className();
 
     @Option(
-            names = "--listen",
+            names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
             description = "Where to take the nodes' answers (default: a free port).")
-    private @Nullable String listen;
+    private @Nullable String bind;
 
     @Option(
             names = "--advertise",
@@ -80,7 +80,7 @@ public final class CassandraTapCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Address contact = address(looks.first(output, at, PORT));
-        Address here = listen == null ? CassandraObserver.towards(contact) : address(output.address(listen, 0));
+        Address here = bind == null ? CassandraObserver.towards(contact) : address(output.address(bind, 0));
         Address seen = advertise == null ? here : address(output.address(advertise, here.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
         try (CassandraTap tap = new CassandraTap(contact, listener -> {

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.tap;
 
+import dev.grapevine.agent.report.Output;
 import dev.grapevine.agent.report.Page;
 import dev.grapevine.agent.tap.ClusterView.Seen;
 import dev.grapevine.agent.web.Happened;
@@ -38,18 +39,16 @@ final class ClusterText {
                                         .collect(Collectors.joining(" "))))
                         .toList());
         views(page, view.views());
+        if (!view.remarks().isEmpty()) page.plain("\n" + Output.strong("Needs a look"));
         for (String remark : view.remarks()) page.text(remark);
         events(page, view.events());
         return page;
     }
 
     private static void events(Page page, List<Happened> events) {
-        List<List<String>> rows = new ArrayList<>();
-        for (Happened each : events) {
-            rows.add(List.of(each.time(), each.kind(), each.subject(), each.sentence()));
-            for (String evidence : each.evidence()) rows.add(List.of("", "", "", "- " + evidence));
-        }
-        page.table("Events", List.of("time", "event", "of", "what happened, and how we know"), rows);
+        if (!events.isEmpty()) page.plain("\n" + Output.strong("What happened"));
+        for (Happened each : events)
+            page.plain(Page.event(each.time(), each.subject(), each.kind(), each.sentence(), each.evidence()));
     }
 
     /** A row for each member that somebody doubts, and a column for each opinion, as on the page. */
@@ -60,8 +59,8 @@ final class ClusterText {
             int asked = views.getFirst().members().size();
             page.text(
                     asked == 1
-                            ? "The only member that was asked finds every member alive."
-                            : "All " + asked + " members that were asked agree that every member is alive.");
+                            ? "The only member that answers finds every member alive."
+                            : "All " + asked + " members that answer agree that every member is alive.");
             return;
         }
         List<View> opinions =

@@ -16,7 +16,10 @@ import picocli.CommandLine.Option;
 final class Looks {
     private static final int HTTP_PORT = 8500;
 
-    @Option(names = "--at", paramLabel = "HOST[:PORT]", description = "The node, written as for 'grapevine members'.")
+    @Option(
+            names = "--at",
+            paramLabel = "HOST[:PORT]",
+            description = "Any node of the cluster, instead of the argument.")
     private String at = "";
 
     @Mixin
@@ -87,7 +90,7 @@ final class Looks {
         api.saw(view);
         if (view.equals(before)) return;
         if (!pace.isOnce()) output.clear();
-        output.print(view, ClusterText.of(view).plain(invitation));
+        output.print(view, ClusterText.of(view).plain("\n" + invitation));
         if (output.isReported()) output.writeReport(TapApi.report(view));
         before = view;
     }

@@ -22,10 +22,14 @@ import redis.clients.jedis.HostAndPort;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  grapevine tap redis 10.0.0.5             every two seconds until Ctrl-C",
-            "  grapevine tap redis 10.0.0.5 --join      the same from inside, with events as they happen",
-            "  grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
-            "  REDISCLI_AUTH=secret grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
+            "  # Every two seconds until Ctrl-C",
+            "  ./grapevine tap redis 10.0.0.5",
+            "  # The same from inside, with events as they happen",
+            "  ./grapevine tap redis 10.0.0.5 --join",
+            "  # In a browser",
+            "  ./grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
+            "  # For a program",
+            "  REDISCLI_AUTH=secret ./grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
         })
 public final class RedisTapCommand implements Callable<Integer> {
     private static final int PORT = 6379;
@@ -53,10 +57,10 @@ public final class RedisTapCommand implements Callable<Integer> {
     private boolean join;
 
     @Option(
-            names = "--listen",
+            names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
             description = "With --join: where the nodes reach this program. Its port for them is 10,000 higher.")
-    private String listen = "0.0.0.0:0";
+    private String bind = "0.0.0.0:0";
 
     @Mixin
     private Looks looks = new Looks();
@@ -81,10 +85,10 @@ public final class RedisTapCommand implements Callable<Integer> {
         HostAndPort first = HostAndPort.from(
                 Address.of(address.getAddress().getAddress(), address.getPort()).toString());
         if (!join) return looks.show(output, new Differences(() -> tap.look(first)));
-        Address own = Address.parse(listen, 0);
-        if (own == null) throw output.wrong("--listen " + listen + " is no IP address");
+        Address own = Address.parse(bind, 0);
+        if (own == null) throw output.wrong("--bind " + bind + " is no IP address");
         if (own.port() > MOST_PORT)
-            throw output.wrong("--listen " + listen + ": the port must be " + MOST_PORT + " at most");
+            throw output.wrong("--bind " + bind + ": the port must be " + MOST_PORT + " at most");
         try (RedisInsider insider = new RedisInsider(tap, first, own, output::complain)) {
             return looks.show(output, insider);
         }

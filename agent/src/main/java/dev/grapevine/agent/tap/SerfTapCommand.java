@@ -25,9 +25,12 @@ import picocli.CommandLine.Parameters;
                 "Look into a running Serf cluster without joining it: who is there, and who believes what of whom.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  grapevine tap serf 10.0.0.5                         every two seconds until Ctrl-C",
-            "  grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501   the same in a browser, with round trips",
-            "  grapevine tap serf 10.0.0.5 --once --json | jq .views"
+            "  # Every two seconds until Ctrl-C",
+            "  ./grapevine tap serf 10.0.0.5",
+            "  # The same in a browser, with round trips",
+            "  ./grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  # For a program",
+            "  ./grapevine tap serf 10.0.0.5 --once --json | jq .views"
         })
 public final class SerfTapCommand implements Callable<Integer> {
     private static final int PORT = 7946;

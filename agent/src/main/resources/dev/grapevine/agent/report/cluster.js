@@ -1,13 +1,13 @@
 // The cluster over time: the members as each node sees them, the routes of rumors, and the changes.
 window.cluster = (place, data) => {
   place.innerHTML = `<div class="scrub"><button id="play">Play</button><input id="at" type="range" min="0" max="1000" aria-label="time"><output id="shown"></output></div>
-<h2>Members as each node sees them</h2>
+<h2>Who believes what of whom</h2>
 <p class="key">A row for each node, a column for each member:<i style="background:var(--c)"></i>alive<i style="background:var(--b)"></i>suspect<i style="background:var(--bad)"></i>failed<i style="background:var(--dim)"></i>left<i style="background:var(--card)"></i>unknown, or the node does not run</p>
 <div class="wide"><canvas id="matrix"></canvas></div>
 <h2>The route of a rumor <select id="which" aria-label="rumor"></select></h2>
 <p>A line for each node while it ran, and an arrow from each sender to the receiver.</p>
 <div class="wide"><svg id="route"></svg></div>
-<h2>Changes</h2>
+<h2>What happened</h2>
 <ol id="events"></ol>`;
   const $ = id => document.getElementById(id), css = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
   const words = ["unknown", "alive", "suspect", "failed", "left"], shades = ["--card", "--c", "--b", "--bad", "--dim"];
@@ -79,7 +79,7 @@ window.cluster = (place, data) => {
   let timer = 0;
   $("play").onclick = () => {
     if (timer) { clearInterval(timer); timer = 0; $("play").textContent = "Play"; return; }
-    if (at >= end) at = 0; $("play").textContent = "Stop";
+    if (at >= end) at = 0; $("play").textContent = "Pause";
     timer = setInterval(() => { at = Math.min(end, at + Math.max(.02, end / 400)); draw(); if (at >= end) $("play").click(); }, 40);
   };
   draw();

@@ -365,11 +365,14 @@ function plot() {
   if (chart) return chart.setData(data);
   const color = name => () => getComputedStyle(document.body).getPropertyValue(name); // the scheme may change
   const axis = { stroke: color('--dim'), grid: { stroke: color('--line'), width: 1 } };
+  const clock = time => time === null ? '' : new Date(time * 1000).toLocaleTimeString();
   const names = [...series.keys()];
   chart = new uPlot({
-    width: find('traffic').clientWidth, height: 260, axes: [axis, { ...axis, size: 70 }],
+    width: find('traffic').clientWidth, height: 260,
+    axes: [{ ...axis, space: 120, values: (plot, ticks) => ticks.map(clock) }, { ...axis, size: 70 }],
     scales: { x: { range: (plot, from, until) => [Math.min(from, until - 60), until] } }, // a minute, also at first
-    series: [{}, ...names.map((label, i) => ({ label, stroke: 'hsl(' + i * 360 / names.length + ' 65% 50%)',
+    series: [{ label: 'time', value: (plot, time) => clock(time) }, ...names.map((label, i) => ({ label, width: 2, points: { show: false },
+      stroke: 'oklch(62% .17 ' + i * 360 / names.length + ')', // equally bright, so each shows on light and dark
       value: (plot, value) => value === null ? '' : value.toFixed(0) }))],
   }, data, find('traffic'));
 }

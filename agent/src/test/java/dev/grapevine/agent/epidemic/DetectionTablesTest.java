@@ -28,7 +28,7 @@ class DetectionTablesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--only nothing", "--cells 0", "--cells 433", "--repeats 0", "--threads 0"})
+    @ValueSource(strings = {"--only nothing", "--cells 0", "--cells 433", "--runs 0", "--threads 0"})
     void badInputPrintsOneLineAndExitsWith2(String options) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();

@@ -84,19 +84,21 @@ class LiveCommandsTest {
     }
 
     @Test
-    void watchPrintsWhatChanges() throws Exception {
+    void watchPrintsWhatChanges(@TempDir Path folder) throws Exception {
         try (Grapevine a = node("a").start()) {
             StringWriter out = new StringWriter();
-            CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(
-                    () -> Main.run(new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--every=20ms"));
+            Path page = folder.resolve("page.html");
+            CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> Main.run(
+                    new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--every=20ms", "--report=" + page));
             while (!out.toString().contains("changes follow")) Thread.onSpinWait();
             try (Grapevine b = node("b").seeds(a.address().toString()).start()) {
-                while (!out.toString().contains("b at " + b.address() + " is alive")) Thread.onSpinWait();
+                while (!out.toString().contains("b alive: its address is " + b.address())) Thread.onSpinWait();
             }
-            while (!out.toString().contains(" is left: ")) Thread.onSpinWait();
+            while (!out.toString().contains("b left: ")) Thread.onSpinWait();
             a.kill();
             assertThat(watch.get()).isEqualTo(1);
             assertThat(out.toString()).contains("nothing listens at");
+            assertThat(page).content().containsSubsequence("What happened", ">alive<", ">left<");
         }
     }
 

@@ -83,6 +83,10 @@ class ClusterReplayTest {
             assertThat(node.state()).isEqualTo(Replay.State.SAME);
             assertThat(node.endedInOrder()).isTrue();
         });
+        assertThat(replay.nodes())
+                .as("the nodes that ran to the end, whenever each had its last input")
+                .filteredOn(node -> node.endNanos() == replay.endNanos())
+                .isEqualTo(replay.nodes().subList(0, 5));
         assertThat(replay.matched()).isBetween(replay.sent() / 2, replay.sent());
     }
 
@@ -163,21 +167,15 @@ class ClusterReplayTest {
     @Test
     void theCommandShowsTheClusterToPeopleAndToPrograms() throws Exception {
         StringWriter text = new StringWriter();
-        double end = replay.nodes().subList(0, 5).stream()
-                        .mapToLong(ClusterReplay.Node::endNanos)
-                        .min()
-                        .orElseThrow()
-                / 1e9;
-        assertThat(run(text, "replay", "--cluster", directory.toString(), "--until", Double.toString(end)))
-                .isZero();
+        assertThat(run(text, "replay", directory.toString())).isZero();
         assertThat(text.toString())
                 .contains("Cluster default at ")
-                .contains("every node did the same again, byte for byte")
-                .contains("  node-0 A A A A A F")
+                .contains("Every node did the same again, byte for byte")
+                .containsPattern("(  node-[0-4] A A A A A F\\R){5}")
                 .contains("  node-5 stopped at ")
                 .contains("of node-2, 7 bytes: at 6 of 6 nodes");
         StringWriter json = new StringWriter();
-        assertThat(run(json, "replay", "--cluster", directory.toString(), "--until", "0", "--json"))
+        assertThat(run(json, "replay", directory.toString(), "--until", "0", "--json"))
                 .isZero();
         assertThat(json.toString())
                 .contains("\"seconds\" : 0.0")
@@ -189,7 +187,7 @@ class ClusterReplayTest {
     void thePageHoldsItsDataAndNeedsNothingElse() throws Exception {
         Path page = directory.resolve("page.html");
         StringWriter said = new StringWriter();
-        assertThat(run(said, "replay", "--cluster", directory.toString(), "--report", page.toString()))
+        assertThat(run(said, "replay", directory.toString(), "--report", page.toString()))
                 .isZero();
         String html = Files.readString(page);
         Files.delete(page);
@@ -209,7 +207,7 @@ class ClusterReplayTest {
         assertThat(run(text, "replay", folder.toString(), "--break", "failed:node-5"))
                 .isZero();
         assertThat(text.toString())
-                .contains("the same, byte for byte, up to here")
+                .contains("The same, byte for byte, up to here")
                 .containsPattern("stopped +at input #")
                 .contains("node-5 failed")
                 .contains("accused by node-");
@@ -229,11 +227,13 @@ class ClusterReplayTest {
         assertThat(run(said, "replay")).isEqualTo(2);
         assertThat(run(said, "replay", directory.resolve("none").toString())).isEqualTo(2);
         assertThat(run(said, "replay", directory.toString(), "--until", "-1")).isEqualTo(2);
+        assertThat(run(said, "replay", directory.toString(), "--list")).isEqualTo(2);
         Path text = Files.writeString(directory.resolve("words.gvr"), "these are words");
         assertThat(run(said, "replay", text.toString())).isEqualTo(2);
         Files.delete(text);
         assertThat(said.toString().lines().toList())
-                .hasSize(4)
+                .hasSize(5)
+                .anyMatch(line -> line.contains("are for one node, such as"))
                 .anyMatch(line -> line.contains("none does not exist"))
                 .anyMatch(line -> line.contains("words.gvr is no recording"));
         assertThatThrownBy(() -> ClusterReplay.of(Files.createDirectory(directory.resolve("empty")), KeyFinder.NONE))

@@ -102,7 +102,7 @@ class RecordAndReplayTest {
                 .start();
         String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(other.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(said).contains("the same, byte for byte");
+        assertThat(said).contains("The same, byte for byte");
         assertThat(other.exitValue()).isZero();
     }
 
@@ -237,7 +237,7 @@ class RecordAndReplayTest {
         assertThat(Main.run(out, out, "replay", recording.toString(), "--break", "failed:node-2"))
                 .isEqualTo(1);
         assertThat(said.toString())
-                .contains("not replayed: ", "node-2 failed, incarnation ", " suspect: ", "; accused by node-")
+                .contains("Not replayed: ", "node-2 failed, incarnation ", " suspect: ", "; accused by node-")
                 .containsPattern("node-2 +failed");
     }
 }

@@ -25,7 +25,7 @@ class BroadcastStudyCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--nodes 99", "--messages 0", "--only trees", "--crash 100", "--crash 0", "--nodes many"})
+    @ValueSource(strings = {"--nodes 99", "--messages 0", "--only trees", "--crash 100%", "--crash 0", "--nodes many"})
     void badInputExitsWith2(String options) {
         assertThat(run(options)).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(out.toString()).isEmpty();
@@ -34,7 +34,7 @@ class BroadcastStudyCommandTest {
 
     @Test
     void theDocumentHasEveryPart() {
-        assertThat(run("--nodes 200 --messages 3 --crash 50 --only ways --json"))
+        assertThat(run("--nodes 200 --messages 3 --crash 50% --only ways --json"))
                 .isEqualTo(ExitCode.DONE);
         JsonNode document = JsonMapper.builder().build().readTree(out.toString());
         assertThat(document.get("ways")).hasSize(7);
@@ -44,7 +44,7 @@ class BroadcastStudyCommandTest {
 
     @Test
     void theTableShowsTheCoverageAfterACrash() {
-        assertThat(run("--nodes 200 --crash 50 --only crashes")).isEqualTo(ExitCode.DONE);
+        assertThat(run("--nodes 200 --crash 50% --only crashes")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .contains("topics at once")
                 .containsPattern("\n +50 +0\\.\\d+ +0\\.\\d+ +1 ")

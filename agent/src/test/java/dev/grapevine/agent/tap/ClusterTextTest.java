@@ -53,7 +53,8 @@ class ClusterTextTest {
         List<Seen> members = Stream.of("a\nforged  alive", "b".repeat(10_000), "c")
                 .map(name -> new Seen(name, "10.0.0.1:1", "alive", Map.of()))
                 .toList();
-        ClusterView view = new ClusterView("Serf", "10.0.0.1:1", members, List.of(), List.of(), List.of());
+        List<Happened> events = List.of(new Happened("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
+        ClusterView view = new ClusterView("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
         assertThat(printed(view).lines())
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)

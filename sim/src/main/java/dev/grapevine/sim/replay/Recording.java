@@ -66,8 +66,7 @@ public final class Recording {
             throw new RecordingException(
                     below.isEmpty()
                             ? folder + " holds no recording (no file ends in " + SUFFIX + ")"
-                            : folder + " holds " + below.size() + " recordings: name one, such as " + below.getFirst()
-                                    + ", or ask for all with --cluster " + folder);
+                            : folder + " holds " + below.size() + " recordings: name one, such as " + below.getFirst());
         }
         Recording recording = new Recording(folder, segments, keys);
         if (recording.canBeReplayed()) return recording;

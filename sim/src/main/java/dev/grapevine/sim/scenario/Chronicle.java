@@ -89,7 +89,7 @@ public final class Chronicle implements Observer {
     void crashed(Host host) {
         if (crashed >= 0) return;
         crashed = host.index();
-        crash = new Path("the suspicion that " + Nodes.name(crashed) + " is dead");
+        crash = new Path("the suspicion that " + Nodes.name(crashed) + " has failed");
     }
 
     void sample() {
