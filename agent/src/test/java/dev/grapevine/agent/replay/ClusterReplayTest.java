@@ -53,7 +53,11 @@ class ClusterReplayTest {
         try {
             for (int i = 0; i < NODES; i++) {
                 String name = "node-" + i;
-                var builder = Grapevine.named(name).profile(Profile.LOCAL).record(directory);
+                // With these probes, two of three runs end within a quarter of a second after the crash.
+                var builder = Grapevine.named(name)
+                        .profile(Profile.LOCAL)
+                        .probe(Duration.ofMillis(160))
+                        .record(directory);
                 if (i > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
                 nodes.add(builder.start(node -> node.listen(event -> {
                     if (!(event instanceof Rumor rumor)) return;
