@@ -27,6 +27,8 @@ import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.Help.Ansi.Style;
+import picocli.CommandLine.Help.ColorScheme;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
@@ -124,7 +126,15 @@ public final class Main {
         complete(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
+        // picocli's own yellow cannot be read on a light terminal.
+        ColorScheme plain = new ColorScheme.Builder(Help.Ansi.AUTO)
+                .commands(Style.bold)
+                .options(Style.bold)
+                .parameters(Style.italic)
+                .optionParams(Style.italic)
+                .build();
         return program.setHelpSectionMap(help)
+                .setColorScheme(plain)
                 .registerConverter(int.class, new Numbers.Whole())
                 .registerConverter(Integer.class, new Numbers.Whole())
                 .registerConverter(double.class, new Numbers.Share())
@@ -141,7 +151,7 @@ public final class Main {
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
         if (help.exitCodeList().isEmpty())
             help.exitCodeList(UsageMessageSpec.keyValuesMap("0:done", "1:it failed", "2:wrong usage"));
-        help.exitCodeListHeading("%nExit codes:%n").footerHeading("%nExamples:%n");
+        help.abbreviateSynopsis(true).exitCodeListHeading("%nExit codes:%n").footerHeading("%nExamples:%n");
         command.getSubcommands().values().forEach(Main::complete);
     }
 

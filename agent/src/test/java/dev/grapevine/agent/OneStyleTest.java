@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi.Style;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -69,6 +70,14 @@ class OneStyleTest {
                         .as(example)
                         .doesNotThrowAnyException();
         }
+    }
+
+    @Test
+    void theHelpNeedsNoDarkTerminal() {
+        assertThat(COMMANDS)
+                .flatExtracting(
+                        command -> command.commandLine().getColorScheme().optionStyles())
+                .containsOnly(Style.bold);
     }
 
     /** What a shell gives to the program. */
