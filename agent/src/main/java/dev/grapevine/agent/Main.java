@@ -27,6 +27,8 @@ import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.Help.Ansi.Style;
+import picocli.CommandLine.Help.ColorScheme;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,11 +46,13 @@ import picocli.CommandLine.ParameterException;
         mixinStandardHelpOptions = true,
         versionProvider = Main.VersionLine.class,
         synopsisSubcommandLabel = "COMMAND",
-        exitCodeList = {"0:done", "1:it failed", "2:wrong usage"},
         footer = {
-            "  grapevine demo               real nodes in this process, and a rumor that spreads",
-            "  grapevine members --at HOST  the members that a running node knows",
-            "  grapevine COMMAND --help     the options of a command, with examples"
+            "  # Real nodes in this process, and a rumor that spreads",
+            "  ./grapevine demo",
+            "  # The members that a running node knows",
+            "  ./grapevine members --at 127.0.0.1",
+            "  # The options of a command, with examples",
+            "  ./grapevine agent --help"
         })
 public final class Main {
     /** Register a command here. */
@@ -107,6 +111,11 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
+        return program(args).setOut(out).setErr(err).execute(args);
+    }
+
+    /** The command that {@code args} call, or all commands. */
+    static CommandLine program(String... args) {
         ErrorReport errors = new ErrorReport();
         Supplier<Object> called = args.length == 0 ? null : COMMANDS.get(args[0]);
         // It costs time to describe what is not called.
@@ -117,9 +126,15 @@ public final class Main {
         complete(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
+        // picocli's own yellow cannot be read on a light terminal.
+        ColorScheme plain = new ColorScheme.Builder(Help.Ansi.AUTO)
+                .commands(Style.bold)
+                .options(Style.bold)
+                .parameters(Style.italic)
+                .optionParams(Style.italic)
+                .build();
         return program.setHelpSectionMap(help)
-                .setOut(out)
-                .setErr(err)
+                .setColorScheme(plain)
                 .registerConverter(int.class, new Numbers.Whole())
                 .registerConverter(Integer.class, new Numbers.Whole())
                 .registerConverter(double.class, new Numbers.Share())
@@ -127,16 +142,16 @@ public final class Main {
                 .registerConverter(Exchange.class, new DemoCommand.ExchangeConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(errors)
-                .setExecutionExceptionHandler(errors)
-                .execute(args);
+                .setExecutionExceptionHandler(errors);
     }
 
     /** Adds what all commands have in common. */
     private static void complete(CommandLine command) {
         command.getCommandSpec().versionProvider(new VersionLine());
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
-        if (!help.exitCodeList().isEmpty()) help.exitCodeListHeading("%nExit codes:%n");
-        if (help.footer().length > 0 && help.footerHeading().isEmpty()) help.footerHeading("%nExamples:%n");
+        if (help.exitCodeList().isEmpty())
+            help.exitCodeList(UsageMessageSpec.keyValuesMap("0:done", "1:it failed", "2:wrong usage"));
+        help.abbreviateSynopsis(true).exitCodeListHeading("%nExit codes:%n").footerHeading("%nExamples:%n");
         command.getSubcommands().values().forEach(Main::complete);
     }
 
