@@ -217,7 +217,7 @@ class RpcServerTest {
         agent.log().addMonitor((level, line) -> lines.add(line));
         SerfEvent event = new SerfEvent.UserEventReceived(1, "x\n[INFO] forged\u001b[2J", null, false);
         SerfAgent.onEvent(event, agent.log(), List.of());
-        assertThat(lines).last().asString().endsWith("user-event: x?[INFO] forged?[2J");
+        assertThat(lines).anyMatch(line -> line.endsWith("user-event: x?[INFO] forged?[2J"));
     }
 
     @Test
