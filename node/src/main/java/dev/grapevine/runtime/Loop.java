@@ -254,10 +254,10 @@ public final class Loop implements AutoCloseable {
 
     /**
      * Gives an answer to the application. While the loop reads, answers wait for the end of that step, since each thread
-     * that wakes might take the loop's processor.
+     * that wakes might take the loop's processor. Threads that only yield do not.
      */
     void answer(Runnable arrival) {
-        if (reading) answers.add(arrival);
+        if (reading && !Yielding.isAnybodyYielding()) answers.add(arrival);
         else arrival.run();
     }
 
@@ -392,7 +392,7 @@ public final class Loop implements AutoCloseable {
         Thread.interrupted(); // the application may know this thread, and the selector would not sleep
         turn.unlock();
         try {
-            if (polls) yieldProcessor();
+            if (polls || Yielding.isAnybodyYielding()) yieldProcessor();
             if (waitMillis == 0) selector.selectNow(this::onReady);
             else if (waitMillis < 0) selector.select(this::onReady);
             else selector.select(this::onReady, waitMillis);

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -14,6 +15,7 @@ final class Yielding {
     private static final int MOST_YIELDS = 64; // each takes about a microsecond of the thread's own time
     private static final int MOST_SLEEPS = 255;
     private static final int PAYING_TRIES = 4; // so many fast ones excuse a slow one
+    private static final AtomicInteger THREADS = new AtomicInteger(); // that yield now, in the whole process
 
     private final LongSupplier clockNanos;
     private final Runnable yieldProcessor;
@@ -30,11 +32,28 @@ final class Yielding {
         this.slowNanos = restUntilNanos;
     }
 
+    /**
+     * Whether some thread yields at this moment. No answer wakes such a thread. So a busy loop must yield too, or it keeps
+     * their common processor for a whole time slice.
+     */
+    static boolean isAnybodyYielding() {
+        return THREADS.get() > 0;
+    }
+
     /** Returns when the answer has arrived, or when the thread had better sleep. */
     void until(BooleanSupplier hasArrived) {
         long nowNanos = clockNanos.getAsLong();
         if (Thread.currentThread().isVirtual() || nowNanos - restUntilNanos < 0) return; // a virtual one sleeps cheaply
         if (sleepsBetween > 0 && sleeps++ < sleepsBetween) return;
+        THREADS.incrementAndGet();
+        try {
+            yieldUntil(hasArrived, nowNanos);
+        } finally {
+            THREADS.decrementAndGet();
+        }
+    }
+
+    private void yieldUntil(BooleanSupplier hasArrived, long nowNanos) {
         for (int yields = 0; !hasArrived.getAsBoolean(); yields++) {
             if (yields == MOST_YIELDS) {
                 sleeps = 0;

@@ -11,6 +11,7 @@ class YieldingTest {
     private int sleeps;
     private final Yielding yielding = new Yielding(() -> nowNanos, () -> {
         yields++;
+        assertThat(Yielding.isAnybodyYielding()).isTrue();
         nowNanos += yieldNanos;
     });
 
