@@ -544,8 +544,10 @@ public final class Grapevine implements AutoCloseable {
      */
     public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes, Duration timeout) {
         if (key.isEmpty()) throw new IllegalArgumentException("a key must not be empty");
-        if (!Wire.isText(key)) // the owner would receive another key
-        throw new IllegalArgumentException("a key is Unicode text: half of a surrogate pair stands alone in this one");
+        // The owner would receive another key.
+        if (!Wire.isText(key))
+            throw new IllegalArgumentException(
+                    "a key is Unicode text: half of a surrogate pair stands alone in this one");
         if (!timeout.isPositive())
             return CompletableFuture.failedFuture(new RefusedException("a call waits for more than 0, not " + timeout));
         long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // the call refuses that much
