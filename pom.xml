@@ -13,20 +13,21 @@
     <module>core</module>
     <module>node</module>
     <module>sim</module>
-    <module>sweep</module>
     <module>testkit</module>
-    <module>micrometer</module>
-    <module>spring</module>
+    <module>integrations/micrometer</module>
+    <module>integrations/spring-boot</module>
+    <module>integrations/bom</module>
+    <module>interop/serf</module>
+    <module>interop/serf-agent</module>
+    <module>interop/redis</module>
+    <module>interop/cassandra</module>
+    <module>interop/bitcoin</module>
+    <module>agent</module>
+    <module>cli</module>
     <module>examples</module>
     <module>examples/spring</module>
-    <module>serf</module>
-    <module>redis</module>
-    <module>cassandra</module>
-    <module>bitcoin</module>
-    <module>dialects</module>
-    <module>agent</module>
-    <module>bom</module>
     <module>bench</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>
@@ -34,11 +35,16 @@
     <!-- The time inside the jars: a constant, so that the same sources give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- How many classes of tests run at once. More than one where tests compute on virtual time, or wait for other programs. -->
-    <test.processes>1</test.processes>
-    <!-- The highest tier of the JVM's compilers in tests. Tier 4 pays only where tests compute for long. -->
+    <!-- Test JVMs: how many run at once, and the highest JIT tier. C2 pays off only in CPU-bound tests. -->
+    <test.processes>2</test.processes>
+    <it.processes>2</it.processes>
     <test.tier>1</test.tier>
-    <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier}</argLine>
+    <test.options/>
+    <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
+    <test.groups/>
+    <test.excludedGroups>long</test.excludedGroups>
+    <jacoco.agent/>
+    <test.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier} ${test.options} @{jacoco.agent}</test.argLine>
     <jspecify.version>1.0.0</jspecify.version>
     <slf4j.version>2.0.17</slf4j.version>
     <junit.version>6.1.3</junit.version>
@@ -87,6 +93,11 @@
     </error-prone.checks>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.101.0</palantir-java-format.version>
+    <javalin.version>7.3.0</javalin.version>
+    <awaitility.version>4.4.0</awaitility.version>
+    <playwright.version>1.64.0</playwright.version>
+    <surefire.version>3.6.1</surefire.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
   </properties>
 
@@ -95,13 +106,14 @@
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sweep</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-dialects</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
@@ -123,19 +135,46 @@
       <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>${jedis.version}</version></dependency>
       <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId><version>${dnsjava.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
+      <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId><version>${javalin.version}</version></dependency>
+      <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
+      <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
+      <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><version>${jazzer.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
   <dependencies>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version><configuration><forkCount>${test.processes}</forkCount><!-- real processes on a busy machine; ./verify names the tests that needed a second try --><rerunFailingTestsCount>1</rerunFailingTestsCount></configuration></plugin>
+        <plugin>
+          <!-- *Test: deterministic, needs only a JDK. A failure is a bug, so there are no reruns. -->
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>${surefire.version}</version>
+          <configuration>
+            <forkCount>${test.processes}</forkCount>
+            <argLine>${test.argLine}</argLine>
+            <groups>${test.groups}</groups>
+            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <useModulePath>false</useModulePath>
+          </configuration>
+        </plugin>
+        <plugin>
+          <!-- *IT: uses sockets, real time or other programs. No reruns either. -->
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId><version>${surefire.version}</version>
+          <configuration>
+            <forkCount>${it.processes}</forkCount>
+            <argLine>${test.argLine}</argLine>
+            <groups>${test.groups}</groups>
+            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <useModulePath>false</useModulePath>
+          </configuration>
+        </plugin>
+        <plugin><groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId><version>${jacoco.version}</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
@@ -165,10 +204,15 @@
           <compilerArgs>
             <arg>-Xlint:all,-missing-explicit-ctor,-processing,-requires-automatic,-requires-transitive-automatic</arg>
             <arg>-Werror</arg>
-            <!-- Otherwise the JVM makes classes for each kind of "+" at its first use, which delays a start. -->
-            <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution><id>default-testCompile</id><configuration><useModulePath>false</useModulePath></configuration></execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId>
+        <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.9.0</version>
@@ -226,11 +270,21 @@
       <modules><module>bench/peers</module></modules>
     </profile>
     <profile>
-      <!-- Jazzer, for scripts/fuzz. -->
-      <id>fuzz</id>
-      <dependencies>
-        <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer</artifactId><version>${jazzer.version}</version><scope>test</scope></dependency>
-      </dependencies>
+      <!-- Only the tests tagged "long": docs/testing.md -->
+      <id>long</id>
+      <properties><test.groups>long</test.groups><test.excludedGroups/></properties>
+    </profile>
+    <profile>
+      <!-- Large seed counts, and new random seeds in each run. A failing test names its seed. -->
+      <id>nightly</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
+            <configuration><systemPropertyVariables><grapevine.nightly>true</grapevine.nightly></systemPropertyVariables></configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Adds the jars of sources and javadoc: scripts/maven -Prelease package -->

@@ -5,19 +5,14 @@
   <artifactId>grapevine-core</artifactId>
   <name>Grapevine core</name>
   <description>Gossip protocols and the native wire format, without I/O.</description>
-  <properties><test.processes>2</test.processes><test.tier>4</test.tier></properties>
+  <properties><test.tier>4</test.tier></properties>
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <!-- Lines for stack traces, but no tables of local variables and parameters: an eighth of the jar. -->
-          <execution><id>default-compile</id><configuration><debuglevel>lines,source</debuglevel><parameters>false</parameters></configuration></execution>
-        </executions>
-      </plugin>
-    </plugins>
+    <resources>
+      <resource><directory>src/main/resources</directory><filtering>true</filtering></resource>
+    </resources>
   </build>
 </project>

@@ -5,7 +5,6 @@
   <artifactId>grapevine</artifactId>
   <name>Grapevine</name>
   <description>The embeddable gossip node: runtime and public API.</description>
-  <properties><test.processes>2</test.processes></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>

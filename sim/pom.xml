@@ -5,19 +5,10 @@
   <artifactId>grapevine-sim</artifactId>
   <name>Grapevine simulator</name>
   <description>Virtual network, faults, invariants and the array engine.</description>
-  <properties><test.processes>2</test.processes><test.tier>4</test.tier></properties>
+  <properties><test.tier>4</test.tier></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId></dependency>
   </dependencies>
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-        <!-- Scenarios measure the memory of machines, whose fields are closed to other modules. The program runs on the class path too. -->
-        <configuration><useModulePath>false</useModulePath></configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -14,13 +14,4 @@
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
   </dependencies>
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-        <!-- The module needs JUnit's API, whose modules would be closed to the engine on the class path. -->
-        <configuration><useModulePath>false</useModulePath></configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -20,7 +20,7 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-spring-boot-starter</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
-    <!-- For the schemas of the manifests in deploy/kubernetes. -->
+    <!-- For the schemas of the manifests in kubernetes/. -->
     <dependency><groupId>io.kubernetes</groupId><artifactId>client-java-api</artifactId><version>${kubernetes-client.version}</version><scope>test</scope></dependency>
   </dependencies>
   <profiles>

@@ -7,15 +7,15 @@ module dev.grapevine.core {
     exports dev.grapevine.coordinates;
     exports dev.grapevine.core;
     exports dev.grapevine.membership;
-    exports dev.grapevine.broadcast to
+    exports dev.grapevine.rumor to
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
-    exports dev.grapevine.call to
+    exports dev.grapevine.rpc to
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
-    exports dev.grapevine.node to
+    exports dev.grapevine.stack to
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
@@ -35,7 +35,7 @@ module dev.grapevine.core {
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;
-    exports dev.grapevine.state.aggregate to
+    exports dev.grapevine.aggregate to
             dev.grapevine,
             dev.grapevine.testkit,
             dev.grapevine.sim;

@@ -10,5 +10,11 @@ module dev.grapevine {
     exports dev.grapevine;
     exports dev.grapevine.runtime to
             dev.grapevine.testkit,
-            dev.grapevine.dialects;
+            dev.grapevine.serf,
+            dev.grapevine.redis,
+            dev.grapevine.cassandra,
+            dev.grapevine.bitcoin;
+    exports dev.grapevine.store to
+            dev.grapevine.serf,
+            dev.grapevine.redis;
 }

@@ -10,12 +10,11 @@ module dev.grapevine.sim {
     uses dev.grapevine.sim.scenario.Protocol;
 
     exports dev.grapevine.sim;
-    exports dev.grapevine.sim.array;
+    exports dev.grapevine.sim.epidemic;
     exports dev.grapevine.sim.broadcast to
-            dev.grapevine.agent;
+            dev.grapevine.cli;
     exports dev.grapevine.sim.replay to
-            dev.grapevine.agent;
+            dev.grapevine.cli;
     exports dev.grapevine.sim.scenario to
-            dev.grapevine.agent,
-            dev.grapevine.sweep;
+            dev.grapevine.cli;
 }

@@ -1,10 +1,10 @@
 package dev.grapevine;
 
+import dev.grapevine.aggregate.AggregateCommand;
+import dev.grapevine.aggregate.AggregateCompleted;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.RefusedException;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.state.aggregate.AggregateCommand;
-import dev.grapevine.state.aggregate.AggregateCompleted;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -10,17 +9,18 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.NodeMachine;
-import dev.grapevine.node.NodeSettings;
-import dev.grapevine.node.PartSettings;
 import dev.grapevine.recorder.Recorder;
 import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.HostSettings;
 import dev.grapevine.runtime.OwnAddress;
 import dev.grapevine.runtime.OwnName;
 import dev.grapevine.runtime.Place;
 import dev.grapevine.runtime.World;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.PartSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;

@@ -1,9 +1,9 @@
 package dev.grapevine;
 
-import dev.grapevine.broadcast.Rumors;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.rumor.Rumors;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.topic.Topics;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.Locale;

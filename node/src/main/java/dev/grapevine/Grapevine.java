@@ -1,7 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.broadcast.Gossip;
-import dev.grapevine.call.Called;
 import dev.grapevine.coordinates.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
@@ -11,12 +9,14 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.CatchUp;
-import dev.grapevine.node.NodeCommand;
-import dev.grapevine.node.NodeEvent.Inspected;
-import dev.grapevine.node.NodeMachine;
 import dev.grapevine.query.Questioned;
+import dev.grapevine.rpc.Called;
+import dev.grapevine.rumor.Gossip;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.CatchUp;
+import dev.grapevine.stack.NodeCommand;
+import dev.grapevine.stack.NodeEvent.Inspected;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.Wire;
 import java.nio.charset.StandardCharsets;
@@ -341,7 +341,7 @@ public final class Grapevine implements AutoCloseable {
     /** Adds a listener for rumors, including this node's own. */
     public Subscription onRumor(Consumer<? super Rumor> listener) {
         return listen(event -> {
-            if (event instanceof dev.grapevine.broadcast.Rumor rumor)
+            if (event instanceof dev.grapevine.rumor.Rumor rumor)
                 listener.accept(new Rumor(rumor.origin(), rumor.payload().clone(), driver.instant(rumor.atNanos())));
         });
     }

@@ -2,10 +2,10 @@ package dev.grapevine;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import dev.grapevine.call.CallCommand;
-import dev.grapevine.call.Called;
-import dev.grapevine.call.Calls;
-import dev.grapevine.call.Outcome;
+import dev.grapevine.rpc.CallCommand;
+import dev.grapevine.rpc.Called;
+import dev.grapevine.rpc.Calls;
+import dev.grapevine.rpc.Outcome;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

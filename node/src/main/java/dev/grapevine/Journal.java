@@ -11,7 +11,7 @@ import dev.grapevine.membership.MembershipEvent.Rejoined;
 import dev.grapevine.membership.MembershipEvent.Restrained;
 import dev.grapevine.membership.MembershipEvent.StormBegan;
 import dev.grapevine.membership.MembershipEvent.StormEnded;
-import dev.grapevine.node.NodeEvent.Refused;
+import dev.grapevine.stack.NodeEvent.Refused;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
-import dev.grapevine.node.NodeEvent;
+import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;

@@ -1,10 +1,10 @@
 package dev.grapevine;
 
-import dev.grapevine.call.Called;
 import dev.grapevine.core.Event;
-import dev.grapevine.node.NodeEvent.Inspected;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.rpc.Called;
 import dev.grapevine.runtime.Tap;
+import dev.grapevine.stack.NodeEvent.Inspected;
+import dev.grapevine.stack.NodeMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -9,7 +9,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.NodeEvent.Refused;
+import dev.grapevine.stack.NodeEvent.Refused;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;

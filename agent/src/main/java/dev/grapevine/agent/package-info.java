@@ -1,3 +1,8 @@
-/** The {@code grapevine} program. */
-@org.jspecify.annotations.NullMarked
+/**
+ * {@code grapevine agent}: services and their health for everything on a host, over DNS and over HTTP as Consul's
+ * clients speak it.
+ */
+@NullMarked
 package dev.grapevine.agent;
+
+import org.jspecify.annotations.NullMarked;

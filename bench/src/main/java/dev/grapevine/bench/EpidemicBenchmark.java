@@ -1,10 +1,10 @@
 package dev.grapevine.bench;
 
-import dev.grapevine.sim.array.Epidemic;
-import dev.grapevine.sim.array.Exchange;
-import dev.grapevine.sim.array.Experiment;
-import dev.grapevine.sim.array.Spread;
-import dev.grapevine.sim.array.Summary;
+import dev.grapevine.sim.epidemic.Epidemic;
+import dev.grapevine.sim.epidemic.Exchange;
+import dev.grapevine.sim.epidemic.Experiment;
+import dev.grapevine.sim.epidemic.Spread;
+import dev.grapevine.sim.epidemic.Summary;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -9,7 +9,7 @@ public sealed interface Entry {
      * The first record of every segment.
      *
      * @param machine the kind of machine, needed to create it again: {@code node} for {@link
-     *     dev.grapevine.node.NodeMachine}
+     *     dev.grapevine.stack.NodeMachine}
      * @param name of the node
      * @param recording random id that all segments of a recording share
      * @param segment number of this segment, from 0

@@ -3,7 +3,7 @@ package dev.grapevine.runtime;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.node.NodeSettings;
+import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.function.Consumer;

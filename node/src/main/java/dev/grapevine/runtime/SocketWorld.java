@@ -1,7 +1,7 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.node.NodeSettings;
+import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;

@@ -3,10 +3,10 @@ package dev.grapevine.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.grapevine.aggregate.AggregateCommand;
+import dev.grapevine.aggregate.AggregateCompleted;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.Effect;
-import dev.grapevine.state.aggregate.AggregateCommand;
-import dev.grapevine.state.aggregate.AggregateCompleted;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.LinkedHashMap;

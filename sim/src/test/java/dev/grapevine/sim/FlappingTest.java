@@ -2,7 +2,7 @@ package dev.grapevine.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Membership;
 import java.time.Duration;

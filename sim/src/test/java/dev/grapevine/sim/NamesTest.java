@@ -8,7 +8,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.SeenBy;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;

@@ -7,7 +7,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.swim.Message;
 import java.nio.ByteBuffer;

@@ -2,9 +2,9 @@ package dev.grapevine.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.broadcast.Gossip;
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Effect;
+import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.LinkedHashSet;

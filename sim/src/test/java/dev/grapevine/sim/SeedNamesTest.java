@@ -3,7 +3,7 @@ package dev.grapevine.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.ArrayList;

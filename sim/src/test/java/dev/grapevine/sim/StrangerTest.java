@@ -2,8 +2,6 @@ package dev.grapevine.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.broadcast.Gossip;
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -13,10 +11,12 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.node.NodeCommand;
-import dev.grapevine.node.NodeEvent;
-import dev.grapevine.node.NodeMachine;
 import dev.grapevine.query.QueryCommand;
+import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.Rumor;
+import dev.grapevine.stack.NodeCommand;
+import dev.grapevine.stack.NodeEvent;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.wire.KeyRing;

@@ -1,15 +1,15 @@
 package dev.grapevine.sim;
 
-import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Exchange;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.NodeMachine;
-import dev.grapevine.node.NodeSettings;
-import dev.grapevine.node.PartSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.PartSettings;
 import dev.grapevine.wire.KeyRing;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
@@ -8,6 +7,7 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingException;
+import dev.grapevine.rumor.Rumor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

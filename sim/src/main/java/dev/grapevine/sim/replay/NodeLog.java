@@ -1,6 +1,5 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
@@ -11,12 +10,13 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.NodeMachine;
-import dev.grapevine.node.NodeSettings;
 import dev.grapevine.recording.ContentHash;
 import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Traffic;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.swim.MemberCommand;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,13 +1,13 @@
 package dev.grapevine.sim.replay;
 
-import dev.grapevine.node.NodeMachine;
-import dev.grapevine.node.NodeSettings;
 import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.sim.Draws;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
 
 /** Recreates the node of a recording. */
 public final class NodeReplay {

@@ -2,8 +2,8 @@ package dev.grapevine.sim.replay;
 
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
-import dev.grapevine.node.NodeSettings;
 import dev.grapevine.sim.Quantile;
+import dev.grapevine.stack.NodeSettings;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Comparator;

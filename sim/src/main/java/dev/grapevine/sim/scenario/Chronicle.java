@@ -1,15 +1,15 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.array.SpreadTree;
+import dev.grapevine.sim.epidemic.SpreadTree;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

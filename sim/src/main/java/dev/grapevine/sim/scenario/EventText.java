@@ -1,9 +1,9 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.call.Called;
 import dev.grapevine.core.Event;
-import dev.grapevine.node.NodeEvent;
 import dev.grapevine.query.Questioned;
+import dev.grapevine.rpc.Called;
+import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.topic.TopicEvent;
 

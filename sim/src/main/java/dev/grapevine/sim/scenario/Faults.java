@@ -1,8 +1,8 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.Gossip;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.rumor.Gossip;
 import dev.grapevine.sim.Cut;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Draws;

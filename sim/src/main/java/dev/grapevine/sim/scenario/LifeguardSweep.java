@@ -1,7 +1,7 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.sim.Draws;
-import dev.grapevine.sim.array.Workers;
+import dev.grapevine.sim.epidemic.Workers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

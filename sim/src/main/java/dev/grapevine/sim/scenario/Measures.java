@@ -1,6 +1,5 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
@@ -8,6 +7,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;

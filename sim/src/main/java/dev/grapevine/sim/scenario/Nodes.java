@@ -1,20 +1,20 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.node.NodeEvent;
-import dev.grapevine.node.NodeMachine;
-import dev.grapevine.node.NodeSettings;
-import dev.grapevine.node.PartSettings;
+import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Start;
+import dev.grapevine.stack.NodeEvent;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.PartSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.wire.KeyRing;

@@ -1,6 +1,6 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Introduction;
 import dev.grapevine.wire.MalformedPacketException;

@@ -1,9 +1,9 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.RumorSettings;
 import dev.grapevine.core.Exchange;
 import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.node.PartSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.stack.PartSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.List;

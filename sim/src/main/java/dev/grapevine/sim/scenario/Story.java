@@ -1,6 +1,6 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.sim.array.SpreadTree;
+import dev.grapevine.sim.epidemic.SpreadTree;
 
 /**
  * How one update spread through a cluster.

@@ -1,16 +1,16 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.node.NodeMachine;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Drop;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
+import dev.grapevine.stack.NodeMachine;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Locale;

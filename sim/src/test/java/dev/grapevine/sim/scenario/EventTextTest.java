@@ -2,10 +2,10 @@ package dev.grapevine.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.call.Called;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.query.Questioned;
+import dev.grapevine.rpc.Called;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.Stored;
 import dev.grapevine.topic.Source;

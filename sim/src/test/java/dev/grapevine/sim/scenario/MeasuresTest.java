@@ -2,7 +2,6 @@ package dev.grapevine.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.broadcast.Rumor;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
@@ -12,6 +11,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.rumor.Rumor;
 import dev.grapevine.sim.Host;
 import java.nio.ByteBuffer;
 import java.util.List;

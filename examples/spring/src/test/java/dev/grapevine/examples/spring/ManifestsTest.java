@@ -23,7 +23,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /** The manifests against Kubernetes' own schemas, as its official client has them. */
 class ManifestsTest {
-    private static final Path MANIFESTS = Path.of("../../deploy/kubernetes");
+    private static final Path MANIFESTS = Path.of("kubernetes");
 
     @Test
     void podsFindEachOtherByTheirHeadlessService() throws Exception {

@@ -1,8 +1,0 @@
-/**
- * {@code grapevine agent}: services and their health for everything on a host, over DNS and over HTTP as Consul's
- * clients speak it.
- */
-@NullMarked
-package dev.grapevine.agent.discovery;
-
-import org.jspecify.annotations.NullMarked;

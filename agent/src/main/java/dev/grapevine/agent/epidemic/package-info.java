@@ -1,3 +1,0 @@
-/** {@code grapevine sim epidemic} and {@code grapevine sim verify}: epidemics on arrays, from the command line. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.agent.epidemic;

@@ -1,5 +1,0 @@
-/** {@code grapevine replay}: repeats what a recorded node or cluster did, and compares. */
-@NullMarked
-package dev.grapevine.agent.replay;
-
-import org.jspecify.annotations.NullMarked;

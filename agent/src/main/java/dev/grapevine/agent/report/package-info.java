@@ -1,3 +1,0 @@
-/** Shows the progress and the results of commands: as text, as JSON, and as an HTML page. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.agent.report;

@@ -1,5 +1,0 @@
-/** {@code grapevine tap}: looks into clusters of other systems, in their own language, without being a member. */
-@NullMarked
-package dev.grapevine.agent.tap;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,141 @@
+package dev.grapevine.agent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.grapevine.Service.Health;
+import dev.grapevine.agent.HealthCheck.Result;
+import dev.grapevine.agent.Registration.CheckSpec;
+import dev.grapevine.agent.http.Records;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HttpCheckTest {
+    private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+
+    HttpCheckTest() throws IOException {
+        server.createContext("/", HttpCheckTest::echo);
+        server.createContext("/seen", HttpCheckTest::seen);
+        server.start();
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    /** The path is the status of the answer, and the query its location. */
+    private static void echo(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String text = exchange.getRequestMethod() + " "
+                    + exchange.getRequestHeaders().getFirst("Secret") + " "
+                    + new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            String location = exchange.getRequestURI().getQuery();
+            if (location != null) exchange.getResponseHeaders().set("Location", location);
+            exchange.sendResponseHeaders(
+                    Integer.parseInt(exchange.getRequestURI().getPath().substring(1)), 0);
+            exchange.getResponseBody().write(text.getBytes(UTF_8));
+        }
+    }
+
+    private static void seen(HttpExchange exchange) throws IOException {
+        try (exchange) {
+            String text = exchange.getRequestURI().getRawPath() + " "
+                    + exchange.getRequestHeaders().get("Authorization");
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(text.getBytes(UTF_8));
+        }
+    }
+
+    private Result run(String method, String path) throws Exception {
+        return run(
+                "http://127.0.0.1:PORT" + path,
+                Map.of("Method", method, "Body", "b", "Header", Map.of("Secret", List.of("s"))));
+    }
+
+    private Result run(String address, Map<String, Object> others) throws Exception {
+        Map<String, Object> fields = new HashMap<>(others);
+        fields.put("Timeout", "1m");
+        fields.put("HTTP", address.replace("PORT", "" + server.getAddress().getPort()));
+        return new HttpCheck(Records.STRICT.from(fields, CheckSpec.class)).run();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            GET,  /200,                            PASSING,  HTTP 200 GET s
+            PUT,  /429,                            WARNING,  HTTP 429 PUT s b
+            POST, /503,                            CRITICAL, HTTP 503 POST s b
+            POST, /302?/200,                       PASSING,  HTTP 200 GET s
+            POST, /307?/200,                       PASSING,  HTTP 200 POST s b
+            GET,  /302?http://localhost:PORT/200,  PASSING,  HTTP 200 GET null
+            GET,  /302?/302?/302?/302?/302?/302?/, CRITICAL, HTTP 302 GET s
+            """)
+    void theLastAnswerDecides(String method, String path, Health health, String output) throws Exception {
+        assertThat(run(method, path)).isEqualTo(new Result(health, output));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            http://127.0.0.1:PORT/seen/grün,                           /seen/gr%C3%BCn null
+            http://u:p+%40@127.0.0.1:PORT/seen,                        /seen [Basic dTpwK0A=]
+            http://u:p@127.0.0.1:PORT/302?/seen,                       /seen [Basic dTpw]
+            http://u:p@127.0.0.1:PORT/302?http://localhost:PORT/seen,  /seen null
+            """)
+    void theServerGetsWhatTheAddressSays(String address, String seen) throws Exception {
+        assertThat(run(address, Map.of()).output()).isEqualTo("HTTP 200 " + seen);
+    }
+
+    @Test
+    void aHeaderComesBeforeThePasswordOfTheAddress() throws Exception {
+        Map<String, Object> header = Map.of("Header", Map.of("authorization", List.of("Bearer t")));
+        assertThat(run("http://u:p@127.0.0.1:PORT/seen", header).output()).isEqualTo("HTTP 200 /seen [Bearer t]");
+    }
+
+    @Test
+    void aHostMayHaveAnUnderscore() throws Exception {
+        URI address = URI.create("http://shop_web_1:8080/health");
+        assertThat(HttpCheck.url(address).getHost()).isEqualTo("shop_web_1");
+    }
+
+    @Test
+    void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {
+        assertThat(run("http://127.0.0.1:PORT/302?/200", Map.of("DisableRedirects", true)))
+                .isEqualTo(new Result(Health.CRITICAL, "HTTP 302 GET null"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            HTTP, http://127.0.0.1:1/,    1m,  nothing listens there (Connection refused)
+            HTTP, http://127.0.0.1:PORT/, 1ms, no answer after 1 ms
+            TCP,  127.0.0.1:1,            1m,  nothing listens there (Connection refused)
+            TCP,  127.0.0.1:http,         1m,  the port is no number
+            """)
+    void aFailureIsASentence(String kind, String address, String timeout, String output) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Map<String, Object> check =
+                    Map.of(kind, address.replace("PORT", "" + silent.getLocalPort()), "Timeout", timeout);
+            Registration service = Records.STRICT.from(Map.of("Name", "web", "Check", check), Registration.class);
+            assertThat(HealthCheck.of(service).getFirst().run()).isEqualTo(new Result(Health.CRITICAL, output));
+        }
+    }
+
+    @Test
+    void aRedirectLeadsToNoFile() {
+        assertThatIOException()
+                .isThrownBy(() -> run("GET", "/302?file://localhost/etc/passwd"))
+                .withMessageContaining("is no address");
+    }
+}

@@ -1,3 +1,0 @@
-/** Tests that run the demonstration as a user does. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.agent.demo;

@@ -1,3 +1,0 @@
-/** Tests the HTML pages in a real browser. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.agent.report;

@@ -1,3 +1,0 @@
-/** The commands that run scenarios. */
-@org.jspecify.annotations.NullMarked
-package dev.grapevine.agent.sim;

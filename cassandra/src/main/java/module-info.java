@@ -1,9 +1,0 @@
-/** Cassandra's gossip, spoken natively: wire and machines, no sockets. */
-module dev.grapevine.cassandra {
-    requires static transitive org.jspecify;
-    requires transitive dev.grapevine.core;
-    requires org.lz4.java;
-
-    exports dev.grapevine.cassandra;
-    exports dev.grapevine.cassandra.wire;
-}

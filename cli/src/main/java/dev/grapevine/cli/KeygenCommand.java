@@ -1,0 +1,31 @@
+package dev.grapevine.cli;
+
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** Makes a key for a cluster. */
+@Command(
+        description = "Make a key for a cluster: 32 random bytes in Base64. All its nodes need the same.",
+        mixinStandardHelpOptions = true,
+        footer = "  export GRAPEVINE_KEY=$(./grapevine keygen)")
+final class KeygenCommand implements Callable<Integer> {
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        byte[] key = new byte[32];
+        new SecureRandom().nextBytes(key);
+        Objects.requireNonNull(spec)
+                .commandLine()
+                .getOut()
+                .println(Base64.getEncoder().encodeToString(key));
+        return ExitCode.DONE;
+    }
+}

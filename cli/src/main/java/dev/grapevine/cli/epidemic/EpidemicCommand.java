@@ -1,0 +1,48 @@
+package dev.grapevine.cli.epidemic;
+
+import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Progress;
+import dev.grapevine.sim.epidemic.Experiment;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code grapevine sim epidemic}: simulates epidemics on arrays, and shows their figures beside those of theory. */
+@Command(
+        name = "epidemic",
+        description = "Simulate epidemics among 1 to 1e9 nodes and compare them with theory.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  ./grapevine sim epidemic --nodes 1e6 --runs 100",
+            "  ./grapevine sim epidemic --nodes 1e8 --exchange push --json",
+            "  ./grapevine sim epidemic --nodes 1000 --rumor feedback-counter:3 --runs 2000",
+            "  ./grapevine sim epidemic --nodes 1e5 --overlay regular:5 --crash 30% --report out.html"
+        })
+public final class EpidemicCommand implements Callable<Integer> {
+    @Mixin
+    private EpidemicOptions options = new EpidemicOptions();
+
+    @Mixin
+    private Output.Seeded output = new Output.Seeded();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        long seed = output.seed(1);
+        Experiment experiment = output.checked(() -> options.experiment(seed));
+        try (Interruption interruption = new Interruption()) {
+            boolean whole;
+            try (Progress progress = output.progress("runs", experiment.runs())) {
+                int live = experiment.epidemic().live();
+                whole = interruption.run(() -> experiment.run((run, round, informed) -> {
+                    if (round < 0) progress.step();
+                    else progress.note(String.format(Locale.ROOT, "round %d: %.4f %%", round, 100.0 * informed / live));
+                }));
+            }
+            EpidemicResult result = new EpidemicResult(options, seed, experiment, experiment.summary(), whole);
+            return output.show(result.document(), EpidemicPage.of(result), whole);
+        }
+    }
+}

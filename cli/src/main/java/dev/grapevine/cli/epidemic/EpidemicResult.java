@@ -1,0 +1,118 @@
+package dev.grapevine.cli.epidemic;
+
+import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.sim.epidemic.Epidemic;
+import dev.grapevine.sim.epidemic.Experiment;
+import dev.grapevine.sim.epidemic.Spread;
+import dev.grapevine.sim.epidemic.Summary;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** An experiment and its result. */
+record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment, Summary summary, boolean whole) {
+    /** The JSON document. Figures that were not measured or requested are null. */
+    record Document(
+            int nodes,
+            String exchange,
+            int fanout,
+            double loss,
+            String clock,
+            int runs,
+            long seed,
+            @Nullable Rounds rounds,
+            double payloadsPerNode,
+            double residue,
+            double[] curve,
+            long contactsPerSecond,
+            long wallMillis,
+            String hash,
+            double payloadsPerDelivery,
+            double complete,
+            double crash,
+            @Nullable String forward,
+            @Nullable String overlay,
+            @Nullable String rumor,
+            double m,
+            double tAve,
+            double tLast,
+            boolean partial) {}
+
+    /** How many rounds the runs took. */
+    record Rounds(double mean, double sd, double min, double max, double p01, double p50, double p99) {}
+
+    Epidemic epidemic() {
+        return experiment.epidemic();
+    }
+
+    double contactsPerSecond() {
+        return summary.contacts() / summary.wallSeconds();
+    }
+
+    String unit() {
+        if (experiment.spread() instanceof Spread.Flooding) return "hops";
+        return switch (epidemic().clock()) {
+            case SYNCHRONOUS -> "rounds";
+            case POISSON, PERIODIC -> "periods";
+        };
+    }
+
+    String title() {
+        String rule = switch (experiment.spread()) {
+            case Spread.AntiEntropy() -> epidemic().exchange().word();
+            case Spread.Mongering(var rumor) -> epidemic().exchange().word() + " rumor mongering, " + rumor.word();
+            case Spread.InfectAndDie() -> "infect and die";
+            case Spread.Retransmit(int multiplier) -> "memberlist's rule, multiplier " + multiplier;
+            case Spread.Flooding(int degree) -> "flooding, random regular graph of degree " + degree;
+        };
+        return Numbers.text(epidemic().nodes()) + (epidemic().nodes() == 1 ? " node" : " nodes")
+                + (epidemic().live() == epidemic().nodes()
+                        ? ""
+                        : " (" + Numbers.text(epidemic().live()) + " of them live)")
+                + ", " + rule
+                + (experiment.spread() instanceof Spread.Flooding
+                        ? ""
+                        : ", fanout " + epidemic().fanout())
+                + ", " + epidemic().clock().word() + " clock"
+                + (options.loss == 0 ? "" : ", " + Numbers.text(100 * options.loss) + " % loss")
+                + "; " + summary.runs() + " of " + experiment.runs() + (experiment.runs() == 1 ? " run" : " runs")
+                + ", seed " + seed;
+    }
+
+    Document document() {
+        boolean any = summary.runs() > 0;
+        return new Document(
+                epidemic().nodes(),
+                epidemic().exchange().word(),
+                epidemic().fanout(),
+                options.loss,
+                epidemic().clock().word(),
+                summary.runs(),
+                seed,
+                any
+                        ? new Rounds(
+                                summary.rounds().mean(),
+                                summary.rounds().sd(),
+                                summary.quantile(Double.MIN_VALUE),
+                                summary.quantile(1),
+                                summary.quantile(0.01),
+                                summary.quantile(0.5),
+                                summary.quantile(0.99))
+                        : null,
+                summary.payloadsPerNode().mean(),
+                summary.residue().mean(),
+                summary.curve(),
+                Math.round(contactsPerSecond()),
+                Math.round(summary.wallSeconds() * 1e3),
+                String.format(Locale.ROOT, "%016x", summary.hash()),
+                summary.payloadsPerDelivery().mean(),
+                summary.complete().mean(),
+                options.crash,
+                options.forward,
+                options.overlay,
+                options.rumor,
+                summary.payloadsPerNode().mean(),
+                summary.meanReception().mean(),
+                summary.rounds().mean(),
+                !whole);
+    }
+}

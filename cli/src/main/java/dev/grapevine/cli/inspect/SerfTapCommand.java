@@ -1,0 +1,81 @@
+package dev.grapevine.cli.inspect;
+
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.serf.memberlist.Keyring;
+import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.msgpack.Bytes;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code grapevine tap serf}. */
+@Command(
+        name = "serf",
+        description =
+                "Look into a running Serf cluster without joining it: who is there, and who believes what of whom.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  # Every two seconds until Ctrl-C",
+            "  ./grapevine tap serf 10.0.0.5",
+            "  # The same in a browser, with round trips",
+            "  ./grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  # For a program",
+            "  ./grapevine tap serf 10.0.0.5 --once --json | jq .views"
+        })
+public final class SerfTapCommand implements Callable<Integer> {
+    private static final int PORT = 7946;
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "HOST[:PORT]",
+            description = "Any member; its gossip port, not the one for RPC.")
+    private String at = "";
+
+    @Option(names = "--key-file", paramLabel = "FILE", description = "The cluster's key in Base64, if it is encrypted.")
+    private @Nullable Path keyFile;
+
+    @Option(names = "--label", paramLabel = "TEXT", description = "The cluster's label, if it has one.")
+    private String label = "";
+
+    @Mixin
+    private Looks looks = new Looks();
+
+    @Mixin
+    private Output output = new Output();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        SerfTap tap =
+                output.checked(() -> new SerfTap(new Wire(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
+        InetSocketAddress address = looks.first(output, at, PORT);
+        return looks.show(output, new Differences(() -> tap.look(address)));
+    }
+
+    private Keyring keys() {
+        List<Bytes> keys = new ArrayList<>();
+        if (keyFile != null && !Files.isReadable(keyFile))
+            throw new IllegalArgumentException("cannot read the key file " + keyFile);
+        if (keyFile != null)
+            try {
+                byte[] key =
+                        Base64.getDecoder().decode(Files.readString(keyFile).strip());
+                if (key.length != 16 && key.length != 24 && key.length != 32)
+                    throw new IllegalArgumentException("it has " + key.length + " bytes");
+                keys.add(Bytes.of(key));
+            } catch (IOException | IllegalArgumentException unusable) {
+                throw new IllegalArgumentException("--key-file " + keyFile
+                        + " has no key of 16, 24 or 32 bytes in Base64: " + unusable.getMessage());
+            }
+        return new Keyring(keys);
+    }
+}

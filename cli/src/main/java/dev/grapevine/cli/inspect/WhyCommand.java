@@ -1,0 +1,38 @@
+package dev.grapevine.cli.inspect;
+
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Page;
+import dev.grapevine.stack.Report;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code grapevine why}. */
+@Command(
+        description = "Show the evidence for a member's status: who found it alive, suspect or failed, and how.",
+        mixinStandardHelpOptions = true,
+        footer = "  ./grapevine why orders-2 --at 10.0.0.5:7946")
+public final class WhyCommand implements Callable<Integer> {
+    @Parameters(paramLabel = "MEMBER", description = "The member's name.")
+    private String member = "";
+
+    @Mixin
+    private Target target = new Target();
+
+    @Mixin
+    private Output output = new Output();
+
+    @Override
+    public Integer call() throws IOException {
+        Report report = target.ask(member, output);
+        if (report.members().size() != 1)
+            throw output.wrong(report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
+        Report.Known known = report.members().getFirst();
+        Page page =
+                new Page(known.name() + " at " + known.address() + " is " + known.status() + ", says " + report.node());
+        known.why().forEach(page::text);
+        return output.show(report, page, true);
+    }
+}

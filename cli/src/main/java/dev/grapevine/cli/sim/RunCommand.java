@@ -1,0 +1,86 @@
+package dev.grapevine.cli.sim;
+
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.Progress;
+import dev.grapevine.sim.scenario.Breach;
+import dev.grapevine.sim.scenario.Chronicle;
+import dev.grapevine.sim.scenario.Outcome;
+import dev.grapevine.sim.scenario.Scenario;
+import dev.grapevine.sim.scenario.ScenarioRun;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code grapevine sim run}: runs one scenario with one seed. */
+@Command(
+        name = "run",
+        description = "Run a scenario on virtual time and measure it.",
+        mixinStandardHelpOptions = true,
+        footer = {
+            "  ./grapevine sim run crash-ten --seed 7",
+            "  ./grapevine sim run swarm --set network.loss=0.2 --json",
+            ScenarioOptions.LIST
+        })
+public final class RunCommand implements Callable<Integer> {
+    private static final long SLICE_NANOS = 250_000_000L;
+
+    @Mixin
+    private ScenarioOptions options = new ScenarioOptions();
+
+    @Mixin
+    private Output.Seeded output = new Output.Seeded();
+
+    /** The JSON document; the metrics are keys of the document itself. */
+    record Result(
+            String scenario,
+            long seed,
+            int nodes,
+            String hash,
+            boolean whole,
+            double simulatedSeconds,
+            double wallSeconds,
+            long events,
+            long eventsPerSecond,
+            List<String> breaches,
+            String replay,
+            @JsonAnyGetter Map<String, @Nullable Object> metrics) {}
+
+    @Override
+    public Integer call() throws IOException {
+        long seed = output.seed(1);
+        Scenario scenario = output.checked(() -> Scenario.read(options.scenario, seed, options.settings()));
+        ScenarioRun run = new ScenarioRun(scenario);
+        Chronicle chronicle = output.isReported() ? run.chronicle() : null;
+        long began = System.nanoTime();
+        try (Interruption interruption = new Interruption()) {
+            try (Progress progress = output.progress("simulated ms", scenario.durationNanos() / 1_000_000)) {
+                while (!interruption.asked().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
+                    progress.at(run.nowNanos() / 1_000_000);
+            }
+            Outcome outcome = run.finish();
+            double wallSeconds = (System.nanoTime() - began) / 1e9;
+            boolean whole = run.nowNanos() >= scenario.durationNanos();
+            Result result = new Result(
+                    outcome.scenario(),
+                    seed,
+                    outcome.nodes(),
+                    String.format(Locale.ROOT, "%016x", outcome.hash()),
+                    whole,
+                    outcome.simulatedNanos() / 1e9,
+                    wallSeconds,
+                    outcome.events(),
+                    Math.round(outcome.events() / wallSeconds),
+                    outcome.breaches().stream().map(Breach::toString).toList(),
+                    ScenarioOptions.replay(options.scenario, seed, options.settings()),
+                    outcome.metrics());
+            return output.show(result, ScenarioPage.of(result, run, chronicle), outcome.isGood() && whole);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.grapevine.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Version;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MainTest {
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+
+    @Test
+    void theVersionNamesTheBuildAndTheJava() {
+        assertThat(run("--version")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString())
+                .startsWith("grapevine " + Version.text() + " on Java " + Runtime.version())
+                .doesNotContain("${");
+        assertThat(err.toString()).isEmpty();
+    }
+
+    @Test
+    void theHelpShowsExamplesAndExitCodes() {
+        assertThat(run("--help")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).contains("Usage: grapevine", "Examples:", "Exit codes:", "wrong usage");
+        assertThat(err.toString()).isEmpty();
+    }
+
+    @Test
+    void aWrongOptionPrintsOneLineAndExitsWith2() {
+        assertThat(run("--no-such-option")).isEqualTo(ExitCode.WRONG_USAGE);
+        assertOneLineOnErrOnly();
+    }
+
+    @Test
+    void namingNoCommandIsWrongUsage() {
+        assertThat(run()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertOneLineOnErrOnly();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "tap serf --version, 0, on Java",
+        "agent --version, 0, on Java",
+        "tap --help, 0, Examples:",
+        "members --help, 0, 127.0.0.1:7946",
+        "tap serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",
+        "tap serf 127.0.0.1:1 --every 0s, 2, at least 1ms",
+        "tap serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
+        "tap redis, 2, name one node",
+        "tap bitcoin 127.0.0.1 --at 127.0.0.2, 2, name one node",
+        "sim trace plan --nodes 10 --until 1500ms, 0, n0",
+        "sim hunt swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
+        "replay none --until 2s, 2, none does not exist",
+        "demo broadcast --budget 200KB/s --nodes 1, 2, --nodes must be"
+    })
+    void theSameOptionMeansTheSameInEachCommand(String line, int exit, String said) {
+        assertThat(run(line.split(" "))).as("%s", err).isEqualTo(exit);
+        assertThat((exit == ExitCode.DONE ? out : err).toString()).contains(said);
+    }
+
+    @Test
+    void theAgentTakesItsClusterAndKeyLikeTheCommandsThatAskIt(@TempDir Path folder) throws IOException {
+        Path key = Files.writeString(folder.resolve("key"), "ab".repeat(32));
+        assertThat(run("agent", "--cluster=shop", "--key-file=" + key, "--print-config"))
+                .isZero();
+        assertThat(out.toString()).containsPattern("cluster +shop").containsPattern("key +.set. +command line");
+    }
+
+    private int run(String... args) {
+        return Main.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
+    }
+
+    private void assertOneLineOnErrOnly() {
+        assertThat(out.toString()).isEmpty();
+        assertThat(err.toString().lines()).hasSize(1).allMatch(line -> line.startsWith("grapevine: "));
+    }
+}

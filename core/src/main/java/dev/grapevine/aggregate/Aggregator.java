@@ -1,0 +1,341 @@
+package dev.grapevine.aggregate;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.AggregateResult;
+import dev.grapevine.core.Timers;
+import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.Protocol;
+import dev.grapevine.wire.Wire;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes statistics over all nodes by push-pull averaging (Jelasity, Montresor, Babaoglu, 2005). In every cycle each
+ * node averages its numbers with one random peer, which reduces the variance over all nodes to 0.30. After some cycles
+ * an epoch ends: the node publishes the result, and all nodes start again with their present values. So changed values
+ * and crashed nodes disappear with the next epoch. The node whose epoch ends first takes the others along; clocks are
+ * not compared.
+ *
+ * <p>A lost message loses no mass. The responder computes the flow that makes both sides equal, adds it, and sends it
+ * back. It answers a repeated offer with the same flow. The initiator subtracts the flow when the answer arrives,
+ * whatever changed there meanwhile. So once all answers have arrived, the sum over all nodes is the same as before. A
+ * node that joins during an epoch only adds to the sums.
+ *
+ * <p>To count the nodes, one node must start with weight 1 and all others with 0. Every node starts as its own leader
+ * under a random number. A node that learns of a smaller number drops its own weight and follows that leader.
+ *
+ * <p>An aggregate ends on a node after an epoch in which no value reached it. Then it costs nothing, and its name is
+ * free.
+ */
+public final class Aggregator implements Protocol<AggregateMessage, AggregateCommand> {
+    /** In each cycle a node averages with one random peer. */
+    static final long CYCLE_NANOS = 500_000_000L;
+
+    /**
+     * After so many cycles all nodes start again with their present values: about log3 of the nodes to agree on the
+     * leader, and 2 for each decimal place of the result.
+     */
+    static final int CYCLES_PER_EPOCH = 30;
+
+    /** Most aggregates that a node takes part in. */
+    static final int MAX_NAMES = 64;
+
+    // Offers are sent up to 12 times, 150 ms apart: at 20 % loss one in 30,000 fails.
+    private static final long RETRY_NANOS = 150_000_000L;
+    private static final int ATTEMPTS = 12;
+    private static final int MAX_ANSWERED = 1024; // most recent flows kept for repeated offers, per aggregate
+    private static final int MAX_OFFERED = 8;
+    private static final int YOUNG = 3; // an epoch is young in its first third
+
+    private sealed interface Timer {
+        record Cycle(Aggregate aggregate) implements Timer {}
+
+        record Retry(Aggregate aggregate, int sequence) implements Timer {}
+    }
+
+    private record Served(Address peer, int sequence) {}
+
+    private record Offered(Address peer, AggregateMessage offer, int attempts) {}
+
+    /** What this node has of one aggregate. */
+    static final class Aggregate {
+        final String name;
+
+        @Nullable
+        Double value;
+
+        boolean counted; // a value of this node is part of this epoch
+        long epoch;
+        int cycles;
+        int sequence;
+        long leader;
+        Mass mass = Mass.NO_VALUE;
+        double min = Double.POSITIVE_INFINITY;
+        double max = Double.NEGATIVE_INFINITY;
+
+        @Nullable
+        AggregateResult completed;
+
+        final LinkedHashMap<Integer, Offered> offered = new LinkedHashMap<>();
+        final LinkedHashMap<Served, AggregateMessage> answered = new LinkedHashMap<>();
+
+        Aggregate(String name) {
+            this.name = name;
+        }
+
+        AggregateMessage share(boolean isFlow, int exchange, Mass part) {
+            return new AggregateMessage(name, epoch, isFlow, exchange, leader, part, min, max);
+        }
+
+        void widen(AggregateMessage theirs) {
+            min = Math.min(min, theirs.min());
+            max = Math.max(max, theirs.max());
+        }
+
+        /** Adds this node's value to the sums, like that of a node that joins during an epoch. */
+        void count(double own) {
+            counted = true;
+            mass = mass.plus(Mass.of(own), 1);
+            min = Math.min(min, own);
+            max = Math.max(max, own);
+        }
+
+        /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
+        Mass meet(AggregateMessage theirs) {
+            if (theirs.leader() < leader) {
+                leader = theirs.leader();
+                mass = mass.withWeight(0);
+            }
+            return theirs.leader() == leader ? theirs.mass() : theirs.mass().withWeight(0);
+        }
+
+        boolean hasValues() {
+            return min <= max;
+        }
+
+        AggregateResult result() {
+            double weight = mass.weight();
+            boolean known = weight > 0;
+            boolean any = mass.count() > 0;
+            return new AggregateResult(
+                    name,
+                    epoch,
+                    cycles,
+                    known ? mass.nodes() / weight : Double.NaN,
+                    known ? mass.count() / weight : Double.NaN,
+                    known ? mass.sum() / weight : Double.NaN,
+                    any ? mass.sum() / mass.count() : Double.NaN,
+                    hasValues() ? min : Double.NaN,
+                    hasValues() ? max : Double.NaN,
+                    mass.histogram().spread(min, max));
+        }
+    }
+
+    private final int cyclesPerEpoch;
+    private final RandomGenerator random;
+    final Map<String, Aggregate> aggregates = new LinkedHashMap<>();
+    private final Timers<Timer> timers = new Timers<>();
+    private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the present input
+    private long nowNanos;
+
+    /** @param random for this node alone */
+    public Aggregator(RandomGenerator random) {
+        this(CYCLES_PER_EPOCH, random);
+    }
+
+    Aggregator(int cyclesPerEpoch, RandomGenerator random) {
+        this.cyclesPerEpoch = cyclesPerEpoch;
+        this.random = random;
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return timers.nextDeadlineNanos();
+    }
+
+    @Override
+    public void handle(
+            Input<AggregateMessage, AggregateCommand> input, Moment moment, List<Effect<AggregateMessage>> effects) {
+        this.effects = effects;
+        nowNanos = moment.nowNanos();
+        switch (input) {
+            case Input.Received(Address from, AggregateMessage message) -> received(from, message);
+            case Input.Commanded(long id, AggregateCommand command) ->
+                effects.add(new Effect.Answer<>(id, answer(command)));
+            case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(moment);
+            default -> {} // peers are drawn when they are needed, and each epoch starts afresh
+        }
+    }
+
+    private Object answer(AggregateCommand command) {
+        switch (command) {
+            case AggregateCommand.Contribute(String name, double value) -> {
+                if (!(Math.abs(value) <= AggregateMessage.MAX_VALUE))
+                    throw new IllegalArgumentException("a value must be a finite number up to 1e300, not " + value);
+                contribute(name, value);
+            }
+            case AggregateCommand.Withdraw(String name) -> {
+                Aggregate aggregate = aggregates.get(name);
+                if (aggregate != null) aggregate.value = null;
+            }
+            case AggregateCommand.Read(String name) -> {
+                Aggregate aggregate = aggregates.get(name);
+                if (aggregate == null)
+                    throw new IllegalArgumentException("this node knows of no member with a value of " + name);
+                return aggregate.completed == null ? aggregate.result() : aggregate.completed;
+            }
+        }
+        return true;
+    }
+
+    private void tick(Moment moment) {
+        for (Timer due; (due = timers.pollDue(nowNanos)) != null; ) {
+            switch (due) {
+                case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, moment);
+                case Timer.Retry(Aggregate aggregate, int sequence) -> {
+                    Offered offered = aggregate.offered.remove(sequence);
+                    if (offered != null && offered.attempts() < ATTEMPTS)
+                        offer(aggregate, new Offered(offered.peer(), offered.offer(), offered.attempts() + 1));
+                }
+            }
+        }
+    }
+
+    private void contribute(String name, double value) {
+        Aggregate known = aggregates.get(name);
+        if (known != null) {
+            known.value = value;
+            if (!known.counted && YOUNG * known.cycles <= cyclesPerEpoch) known.count(value); // enough cycles remain
+            return;
+        }
+        int bytes = Wire.utf8Size(name);
+        if (bytes < 1 || bytes > AggregateMessage.MAX_NAME_BYTES)
+            throw new IllegalArgumentException(
+                    "an aggregate's name has 1 to " + AggregateMessage.MAX_NAME_BYTES + " bytes, not " + bytes);
+        if (aggregates.size() >= MAX_NAMES)
+            throw new IllegalArgumentException(
+                    "there are " + aggregates.size() + " aggregates already, the most allowed");
+        begin(new Aggregate(name), value, 1);
+    }
+
+    private void begin(Aggregate aggregate, @Nullable Double value, long epoch) {
+        aggregate.value = value;
+        aggregates.put(aggregate.name, aggregate);
+        restart(aggregate, epoch);
+        // A random phase, so that nodes do not all send at the same moment.
+        timers.set(new Timer.Cycle(aggregate), nowNanos + random.nextLong(CYCLE_NANOS) + 1);
+    }
+
+    private void restart(Aggregate aggregate, long epoch) {
+        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate, sequence));
+        aggregate.offered.clear();
+        aggregate.answered.clear();
+        aggregate.epoch = epoch;
+        aggregate.cycles = 0;
+        aggregate.leader = random.nextLong() >>> 1;
+        aggregate.counted = false;
+        aggregate.mass = Mass.NO_VALUE.withWeight(1);
+        aggregate.min = Double.POSITIVE_INFINITY;
+        aggregate.max = Double.NEGATIVE_INFINITY;
+        if (aggregate.value != null) aggregate.count(aggregate.value);
+    }
+
+    private void complete(Aggregate aggregate, long next) {
+        // A node that joined during the epoch has a result too, unless it joined too late to know much.
+        if (2 * aggregate.cycles >= cyclesPerEpoch) {
+            AggregateResult result = aggregate.result();
+            aggregate.completed = result;
+            effects.add(new Effect.Publish<>(new AggregateCompleted(result)));
+            if (!aggregate.hasValues() && aggregate.value == null) {
+                end(aggregate);
+                return;
+            }
+        }
+        restart(aggregate, next);
+    }
+
+    private void end(Aggregate aggregate) {
+        for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate, sequence));
+        timers.cancel(new Timer.Cycle(aggregate));
+        aggregates.remove(aggregate.name);
+    }
+
+    private void cycle(Aggregate aggregate, Moment moment) {
+        timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
+        if (aggregate.cycles >= cyclesPerEpoch) complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
+        if (!aggregates.containsKey(aggregate.name)) return;
+        aggregate.cycles++;
+        for (Address peer : moment.sample(1)) offer(aggregate, peer);
+    }
+
+    private void offer(Aggregate aggregate, Address peer) {
+        aggregate.sequence = aggregate.sequence + 1 & Integer.MAX_VALUE;
+        AggregateMessage offer = aggregate.share(false, aggregate.sequence, aggregate.mass);
+        if (aggregate.offered.size() >= MAX_OFFERED) {
+            int oldest = aggregate.offered.pollFirstEntry().getKey();
+            timers.cancel(new Timer.Retry(aggregate, oldest));
+        }
+        offer(aggregate, new Offered(peer, offer, 1));
+    }
+
+    private void offer(Aggregate aggregate, Offered offered) {
+        aggregate.offered.put(offered.offer().sequence(), offered);
+        timers.set(new Timer.Retry(aggregate, offered.offer().sequence()), nowNanos + RETRY_NANOS);
+        effects.add(new Effect.Send<>(offered.peer(), offered.offer()));
+    }
+
+    private void received(Address from, AggregateMessage message) {
+        Aggregate aggregate = aggregates.get(message.name());
+        if (message.isFlow()) {
+            if (aggregate != null && message.epoch() == aggregate.epoch) flowed(aggregate, from, message);
+            return;
+        }
+        if (aggregate == null) {
+            // Another node has a value of a new name: take part without a value.
+            if (message.min() > message.max() || aggregates.size() >= MAX_NAMES) return;
+            aggregate = new Aggregate(message.name());
+            begin(aggregate, null, message.epoch());
+        }
+        if (isNewer(aggregate.epoch, message.epoch())) {
+            offer(aggregate, from); // that epoch has ended, and the peer begins this one
+            return;
+        }
+        if (isNewer(message.epoch(), aggregate.epoch)) complete(aggregate, message.epoch());
+        if (aggregates.containsKey(message.name())) respond(aggregate, from, message);
+    }
+
+    /** Compares epochs in a circle (RFC 1982), so that there is always a next one, whatever a peer sends. */
+    private static boolean isNewer(long epoch, long than) {
+        int ahead = (int) (epoch - than);
+        return ahead > 0 || ahead == Integer.MIN_VALUE && epoch > than;
+    }
+
+    private void respond(Aggregate aggregate, Address from, AggregateMessage offer) {
+        Served served = new Served(from, offer.sequence());
+        AggregateMessage answer = aggregate.answered.get(served);
+        if (answer == null) {
+            Mass theirs = aggregate.meet(offer);
+            Mass flow = aggregate.mass.flowFrom(theirs);
+            aggregate.mass = aggregate.mass.plus(flow, 1);
+            answer = aggregate.share(true, offer.sequence(), flow);
+            aggregate.widen(offer);
+            if (aggregate.answered.size() >= MAX_ANSWERED) aggregate.answered.pollFirstEntry();
+            aggregate.answered.put(served, answer);
+        }
+        effects.add(new Effect.Send<>(from, answer));
+    }
+
+    private void flowed(Aggregate aggregate, Address from, AggregateMessage flow) {
+        Offered offered = aggregate.offered.get(flow.sequence());
+        if (offered == null || !offered.peer().equals(from)) return;
+        aggregate.offered.remove(flow.sequence());
+        timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
+        Mass moved = aggregate.meet(flow);
+        aggregate.mass = aggregate.mass.plus(moved, -1);
+        aggregate.widen(flow);
+    }
+}

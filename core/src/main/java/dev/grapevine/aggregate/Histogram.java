@@ -1,0 +1,94 @@
+package dev.grapevine.aggregate;
+
+import dev.grapevine.core.AggregateResult;
+import dev.grapevine.wire.Fields;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * A histogram with buckets of equal relative width (DDSketch: Masson, Rim, Lee, VLDB 2019), so that the error of a
+ * quantile is at most 2 % of its value. Nodes average two histograms bucket by bucket, so the result covers all values
+ * and does not depend on random samples. Above {@value #MAX_BUCKETS} buckets the lowest two are merged, which makes low
+ * quantiles less exact.
+ *
+ * <p>The key of a bucket is 0 for values nearer to 0 than 1e-9, and grows with the value.
+ *
+ * @param keys of the buckets, ascending
+ * @param shares of the buckets; they may be negative. Nobody changes these arrays
+ */
+public record Histogram(int[] keys, double[] shares) {
+    static final Histogram EMPTY = new Histogram(new int[0], new double[0]);
+    static final int MAX_BUCKETS = 96;
+
+    static final double ACCURACY = 0.02;
+    private static final double GAMMA = (1 + ACCURACY) / (1 - ACCURACY);
+    private static final double LOG_GAMMA = StrictMath.log(GAMMA);
+    private static final double SMALLEST = 1e-9;
+    private static final int OFFSET = 1 << 15; // above log_gamma(1e9), so that keys of positive values are positive
+
+    static Histogram of(double value) {
+        return new Histogram(new int[] {key(value)}, new double[] {1});
+    }
+
+    /** The key of a value's bucket. */
+    static int key(double value) {
+        double magnitude = Math.abs(value);
+        if (magnitude < SMALLEST) return 0;
+        int index = OFFSET + (int) Math.ceil(StrictMath.log(magnitude) / LOG_GAMMA);
+        return value > 0 ? index : -index;
+    }
+
+    /** The value in the middle of a bucket. */
+    static double value(int key) {
+        if (key == 0) return 0;
+        double magnitude = 2 * StrictMath.pow(GAMMA, Math.abs(key) - OFFSET) / (GAMMA + 1);
+        return key > 0 ? magnitude : -magnitude;
+    }
+
+    /** This plus {@code scale} times the other. */
+    Histogram plus(Histogram other, double scale) {
+        TreeMap<Integer, Double> sum = new TreeMap<>();
+        for (int i = 0; i < keys.length; i++) sum.put(keys[i], shares[i]);
+        for (int i = 0; i < other.keys.length; i++) {
+            sum.merge(other.keys[i], scale * other.shares[i], Double::sum);
+            if (sum.size() <= MAX_BUCKETS) continue;
+            double lowest = sum.pollFirstEntry().getValue();
+            sum.merge(sum.firstKey(), lowest, Double::sum);
+        }
+        return new Histogram(
+                sum.keySet().stream().mapToInt(Integer::intValue).toArray(),
+                sum.values().stream().mapToDouble(Double::doubleValue).toArray());
+    }
+
+    /** Half of each share, as precise as on the wire: both sides of an exchange must apply the same numbers. */
+    Histogram half() {
+        return new Histogram(
+                keys, Arrays.stream(shares).map(share -> (float) (share / 2)).toArray());
+    }
+
+    /** Passes for each bucket the distance of its key from the one before, and its share as a float. */
+    Histogram pass(Fields f) {
+        int size = f.count(keys.length, MAX_BUCKETS, 5);
+        Histogram passed = f.reads() ? new Histogram(new int[size], new double[size]) : this;
+        for (int i = 0, before = 0; i < size; before = passed.keys[i++]) {
+            long key = before + f.signed(passed.keys[i] - before);
+            float share = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.shares[i])));
+            if (!f.reads()) continue;
+            f.check((i == 0 || key > before) && key == (int) key && Math.abs(share) <= AggregateMessage.MAX_SHARE);
+            passed.keys[i] = (int) key;
+            passed.shares[i] = share;
+        }
+        return passed;
+    }
+
+    /** The buckets that are not empty, with values limited to {@code min} and {@code max}. */
+    AggregateResult.Spread spread(double min, double max) {
+        List<AggregateResult.Spread.Bucket> buckets = new ArrayList<>();
+        for (int i = 0; i < keys.length; i++)
+            if (shares[i] > 0)
+                buckets.add(new AggregateResult.Spread.Bucket(Math.max(min, Math.min(max, value(keys[i]))), shares[i]));
+        return new AggregateResult.Spread(buckets);
+    }
+}

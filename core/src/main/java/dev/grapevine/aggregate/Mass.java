@@ -1,0 +1,46 @@
+package dev.grapevine.aggregate;
+
+/**
+ * A node's share of the total during averaging. The sum over all nodes and all messages on their way never changes,
+ * while each node's part approaches the mean. So the quotient of two parts equals the quotient of the sums: {@code
+ * sum/weight} is the sum of all values, since the weight of all nodes together is 1.
+ *
+ * @param sum of values
+ * @param count of nodes with a value
+ * @param nodes that take part
+ * @param weight initially 1 for the leader and 0 for all others
+ * @param histogram of values, with a share for each
+ */
+public record Mass(double sum, double count, double nodes, double weight, Histogram histogram) {
+    static final Mass NO_VALUE = new Mass(0, 0, 1, 0, Histogram.EMPTY);
+
+    /** What a value adds to the mass of its node. */
+    static Mass of(double value) {
+        return new Mass(value, 1, 0, 0, Histogram.of(value));
+    }
+
+    Mass withWeight(double weight) {
+        return new Mass(sum, count, nodes, weight, histogram);
+    }
+
+    /** This plus {@code scale} times the other. */
+    Mass plus(Mass other, double scale) {
+        return new Mass(
+                sum + scale * other.sum,
+                count + scale * other.count,
+                nodes + scale * other.nodes,
+                weight + scale * other.weight,
+                histogram.plus(other.histogram, scale));
+    }
+
+    /** The flow from the holder of {@code other} to the holder of this that makes both equal: half the difference. */
+    Mass flowFrom(Mass other) {
+        Mass difference = other.plus(this, -1);
+        return new Mass(
+                difference.sum / 2,
+                difference.count / 2,
+                difference.nodes / 2,
+                difference.weight / 2,
+                difference.histogram.half());
+    }
+}

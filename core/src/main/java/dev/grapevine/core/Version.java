@@ -1,0 +1,27 @@
+package dev.grapevine.core;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Properties;
+
+/** The version of this build, from a file that the build writes. */
+public final class Version {
+    private Version() {}
+
+    /**
+     * The version of this build.
+     *
+     * @return for example {@code 0.1.0-SNAPSHOT}
+     */
+    public static String text() {
+        try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
+            if (in == null) throw new IllegalStateException("version.properties is not on the class path");
+            Properties written = new Properties();
+            written.load(in);
+            return written.getProperty("version", "unknown");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effects;
+import dev.grapevine.swim.Message;
+import dev.grapevine.swim.Message.Update;
+import dev.grapevine.swim.UpdateQueue;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.Wire;
+import java.nio.ByteBuffer;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Packs messages into datagrams. Consecutive messages for one peer share a packet. Queued updates fill the rest,
+ * least-sent first, by their exact encoded size.
+ */
+final class PacketWriter {
+    /** The largest datagram, as UDP payload. It fits all usual networks. */
+    static final int MAX_BYTES = 1_400;
+
+    private final Envelope envelope;
+    private final Contacts contacts;
+    private final UpdateQueue queue;
+    private final IntSupplier transmissions; // how often each update is sent
+    private final Predicate<Update> packer = this::packUpdate;
+    private final Fields fields = Fields.growing(); // of the next message
+    private final Fields updateFields = Fields.growing(); // of an update that fills the packet before it
+    private Effects effects = new Effects();
+    private @Nullable ByteBuffer packet;
+    private Address to = Address.loopback(0);
+    private int end;
+    private boolean joining; // the packet asks to join
+
+    /** Bytes of all messages, by the number of their protocol; 0 for membership. */
+    final long[] sentBytes = new long[Protocols.MOST];
+
+    PacketWriter(Envelope envelope, Contacts contacts, UpdateQueue queue, IntSupplier transmissions) {
+        this.envelope = envelope;
+        this.contacts = contacts;
+        this.queue = queue;
+        this.transmissions = transmissions;
+    }
+
+    void begin(Effects effects) {
+        this.effects = effects;
+    }
+
+    /** Bytes of messages that fit one packet. */
+    int bodyBytes() {
+        return MAX_BYTES - envelope.overheadBytes();
+    }
+
+    /** Adds a message to the packet for {@code to}, or begins a new packet. */
+    void datagram(Address to, int type, Encodable message) {
+        encode(message, fields);
+        put(type, fields, room(to, Part.sizeBytes(fields.position())));
+        joining |= message instanceof Message.Join;
+    }
+
+    private static void encode(Encodable message, Fields fields) {
+        fields.clear();
+        message.pass(fields);
+    }
+
+    private void put(int type, Fields fields, ByteBuffer into) {
+        int size = fields.position();
+        count(type, size);
+        Wire.putVarint(into.put((byte) type), size);
+        fields.copyTo(into);
+    }
+
+    /** Adds a message to {@link #sentBytes}. */
+    void count(int type, int bytes) {
+        sentBytes[type < Protocols.FIRST_NUMBER ? 0 : type] += bytes;
+    }
+
+    private ByteBuffer room(Address to, int size) {
+        if (packet != null && this.to.equals(to) && packet.position() + size <= end) return packet;
+        flush();
+        return open(to, size);
+    }
+
+    private ByteBuffer open(Address to, int size) {
+        // A message that is too long for the normal size gets a larger datagram of its own.
+        int total = Math.max(MAX_BYTES, size + envelope.overheadBytes());
+        ByteBuffer opened = effects.buffer(total);
+        this.to = to;
+        end = total - trailerBytes();
+        envelope.open(opened);
+        packet = opened;
+        return opened;
+    }
+
+    private int trailerBytes() {
+        return envelope.sealed() ? Envelope.SEAL_TRAILER_BYTES : 0;
+    }
+
+    /** Fills the open packet with updates and sends it. */
+    void flush() {
+        ByteBuffer full = packet;
+        if (full == null) return;
+        // Updates must not make an answer too long for an unproven address.
+        int allowance = contacts.allowance(to);
+        if (allowance < end) end = Math.max(full.position(), allowance - trailerBytes());
+        if (queue.size() > 0) queue.drain(packer, transmissions.getAsInt());
+        send(full);
+    }
+
+    /** Sends up to {@code count} packets that contain only updates. */
+    void gossip(Address to, int count) {
+        flush();
+        for (int i = 0; i < count && queue.size() > 0; i++) {
+            ByteBuffer opened = open(to, 0);
+            if (queue.drain(packer, transmissions.getAsInt()) == 0) {
+                packet = null;
+                return;
+            }
+            send(opened);
+        }
+    }
+
+    private boolean packUpdate(Update update) {
+        ByteBuffer into = packet;
+        encode(update, updateFields);
+        if (into == null || into.position() + Part.sizeBytes(updateFields.position()) > end) return false;
+        put(update.type(), updateFields, into);
+        return true;
+    }
+
+    private void send(ByteBuffer full) {
+        contacts.send(to, full, joining);
+        packet = null;
+        joining = false;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.grapevine.aggregate;
+
+import dev.grapevine.core.AggregateResult;
+import dev.grapevine.protocol.ProtocolNet;
+import dev.grapevine.protocol.ProtocolNet.Published;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/** Nodes that average one aggregate. */
+final class AggregateCluster {
+    static final String NAME = "load";
+
+    final ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net;
+
+    AggregateCluster(int cyclesPerEpoch, double loss, long latencyNanos, long seed) {
+        net = new ProtocolNet<>(
+                AggregateMessage::decode, (self, random) -> new Aggregator(cyclesPerEpoch, random), seed);
+        net.loss(loss);
+        net.delay(latencyNanos, latencyNanos);
+    }
+
+    int add(double value) {
+        int node = net.add();
+        contribute(node, value);
+        return node;
+    }
+
+    void contribute(int node, double value) {
+        net.ask(node, new AggregateCommand.Contribute(NAME, value)).result();
+    }
+
+    /** The last result of each node that is up. */
+    Map<Integer, AggregateResult> results() {
+        Map<Integer, AggregateResult> results = new LinkedHashMap<>();
+        for (Published each : net.events())
+            if (net.isUp(each.node()) && each.event() instanceof AggregateCompleted(AggregateResult result))
+                results.put(each.node(), result);
+        return results;
+    }
+
+    /** The root mean square error of the nodes' estimates. */
+    double error(double truth, ToDoubleFunction<AggregateResult> estimate) {
+        double squares = 0;
+        for (int i = 0; i < net.size(); i++) {
+            Aggregator.Aggregate aggregate = net.node(i).aggregates.get(NAME);
+            if (aggregate == null) throw new AssertionError("a node without " + NAME);
+            double off = estimate.applyAsDouble(aggregate.result()) - truth;
+            squares += off * off;
+        }
+        return Math.sqrt(squares / net.size());
+    }
+}

@@ -1,0 +1,85 @@
+package dev.grapevine.aggregate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.protocol.Protocol.Input;
+import dev.grapevine.protocol.ProtocolNet;
+import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AggregateCodecTest {
+    private static AggregateMessage offer(SplittableRandom random) {
+        Mass mass = Mass.NO_VALUE;
+        for (int i = 0; i < 200; i++) mass = mass.plus(Mass.of(random.nextDouble(-50, 50)), 0.25);
+        return new AggregateMessage("load", 7, false, 300, 99, mass, -50, 50);
+    }
+
+    private static byte[] bytes(AggregateMessage message) {
+        ByteBuffer buffer = ByteBuffer.allocate(message.sizeBytes());
+        message.encode(buffer);
+        assertThat(buffer.hasRemaining()).isFalse();
+        return buffer.array();
+    }
+
+    @Test
+    void messagesAreReadAsWrittenAndNoPrefixIsValid() {
+        AggregateMessage offer = offer(new SplittableRandom(1));
+        byte[] bytes = bytes(offer);
+        assertThat(bytes.length).isLessThan(800); // fits a datagram even with all buckets in use
+        AggregateMessage read = AggregateMessage.decode(ByteBuffer.wrap(bytes));
+        assertThat(bytes(read)).isEqualTo(bytes);
+        assertThat(read.mass().sum()).isEqualTo(offer.mass().sum());
+        assertThat(read.mass().histogram().keys().length).isEqualTo(Histogram.MAX_BUCKETS);
+        assertThat(read.sequence()).isEqualTo(300);
+        for (int cut = 0; cut < bytes.length; cut++) {
+            byte[] prefix = Arrays.copyOf(bytes, cut);
+            assertThatThrownBy(() -> AggregateMessage.decode(ByteBuffer.wrap(prefix)))
+                    .isInstanceOf(MalformedPacketException.class);
+        }
+    }
+
+    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
+    @ValueSource(longs = {1, 2, 3})
+    void mangledBytesAreRefusedOrHarmless(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        AggregateMessage offer = offer(random);
+        byte[][] messages = {
+            bytes(offer),
+            bytes(new AggregateMessage("load", 7, true, 3, 5, offer.mass(), 1, 2)),
+            bytes(new AggregateMessage("load", 9, false, 1, 2, Mass.of(1), 1, 1))
+        };
+        ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
+                new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, seed).net;
+        net.add(5);
+        int understood = 0;
+        for (int i = 0; i < 20_000; i++) {
+            byte[] bytes = messages[random.nextInt(3)].clone();
+            for (int flips = 1 + random.nextInt(3); flips > 0; flips--)
+                bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+            try {
+                AggregateMessage message = AggregateMessage.decode(ByteBuffer.wrap(bytes));
+                understood++;
+                net.give(0, new Input.Received<>(net.address(random.nextInt(5)), message));
+            } catch (MalformedPacketException refused) {
+                assertThat(refused.reason()).isNotNull();
+            }
+        }
+        assertThat(understood).isGreaterThan(500);
+        assertThat(net.node(0).aggregates.keySet()).hasSizeLessThanOrEqualTo(Aggregator.MAX_NAMES);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"1", "-1", "0", "1e-12", "1e-8", "123456", "-7e9", "1e300", "-1e300"})
+    void aBucketIsWithinTwoPercentOfItsValues(double value) {
+        double middle = Histogram.value(Histogram.key(value));
+        if (Math.abs(value) < 1e-9) assertThat(middle).isZero();
+        else assertThat(middle / value).isBetween(1 - Histogram.ACCURACY, 1 + Histogram.ACCURACY);
+    }
+}

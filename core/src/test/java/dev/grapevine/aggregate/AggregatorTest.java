@@ -1,0 +1,199 @@
+package dev.grapevine.aggregate;
+
+import static dev.grapevine.aggregate.AggregateCluster.NAME;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import dev.grapevine.core.AggregateResult;
+import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.protocol.Protocol.Input;
+import dev.grapevine.protocol.ProtocolNet;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AggregatorTest {
+    private static final long SECOND = 1_000_000_000L;
+    private static final long EPOCH = Aggregator.CYCLE_NANOS * Aggregator.CYCLES_PER_EPOCH;
+
+    private static double[] values(AggregateCluster cluster, int count) {
+        double[] values = new double[count];
+        for (int i = 0; i < count; i++) {
+            values[i] = Math.exp(3 * cluster.net.random().nextDouble());
+            cluster.add(values[i]);
+        }
+        return values;
+    }
+
+    private static void areRight(AggregateCluster cluster, double[] values, double relative) {
+        double sum = Arrays.stream(values).sum();
+        double[] sorted = values.clone();
+        Arrays.sort(sorted);
+        int n = values.length;
+        assertThat(cluster.results()).hasSize(n);
+        for (AggregateResult result : cluster.results().values()) {
+            assertThat(result.nodes()).isCloseTo(n, within(n * relative));
+            assertThat(result.count()).isCloseTo(n, within(n * relative));
+            assertThat(result.sum()).isCloseTo(sum, within(sum * relative));
+            assertThat(result.mean()).isCloseTo(sum / n, within(sum / n * relative));
+            assertThat(result.min()).isEqualTo(sorted[0]);
+            assertThat(result.max()).isEqualTo(sorted[n - 1]);
+            for (double share : new double[] {0.1, 0.5, 0.9, 0.99}) {
+                double low = sorted[Math.max(0, (int) Math.ceil((share - 0.01) * n) - 1)];
+                double high = sorted[Math.min(n - 1, (int) Math.ceil((share + 0.01) * n) - 1)];
+                assertThat(result.spread().quantile(share)).isBetween(low * 0.98, high * 1.021);
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "{0} nodes, loss {1}")
+    @CsvSource({"1, 0", "2, 0.3", "3, 0", "50, 0", "200, 0.1", "200, 0.2"})
+    void everyNodeKnowsCountSumMeanExtremesAndQuantilesAtTheEndOfAnEpoch(int nodes, double loss) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, loss, SECOND / 500, nodes);
+        double[] values = values(cluster, nodes);
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        areRight(cluster, values, 2e-3);
+    }
+
+    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
+    @ValueSource(longs = {1, 2, 3})
+    void theNextEpochRestoresLostMass(long seed) {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.05, SECOND / 500, seed);
+        double[] values = values(cluster, 100);
+        cluster.net.runUntil(SECOND * 4);
+        double[] left = Arrays.copyOfRange(values, 30, 130);
+        for (int i = 0; i < 30; i++) {
+            cluster.net.crash(i);
+            left[70 + i] = Math.exp(cluster.net.random().nextDouble());
+            cluster.add(left[70 + i]);
+        }
+        cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
+        areRight(cluster, left, 2e-3);
+    }
+
+    @Test
+    void aChangedValueCountsFromTheNextEpochOn() {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 9);
+        double[] values = values(cluster, 20);
+        cluster.net.runUntil(SECOND);
+        for (int i = 0; i < 20; i++) cluster.contribute(i, values[i] += 100);
+        cluster.net.ask(7, new AggregateCommand.Withdraw(NAME));
+        cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
+        double sum = Arrays.stream(values).sum() - values[7];
+        for (AggregateResult result : cluster.results().values()) {
+            assertThat(result.count()).isCloseTo(19, within(0.01));
+            assertThat(result.nodes()).isCloseTo(20, within(0.01));
+            assertThat(result.sum()).isCloseTo(sum, within(0.01 * sum));
+        }
+    }
+
+    @Test
+    void aFirstValueCountsAtOnceWhileTheEpochIsYoung() {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.2, SECOND / 1000, 11);
+        double[] values = values(cluster, 20);
+        int late = cluster.net.add();
+        cluster.net.runUntil(4 * SECOND); // the node takes part without a value by now
+        double[] all = Arrays.copyOf(values, 21);
+        all[late] = 50;
+        cluster.contribute(late, all[late]);
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        areRight(cluster, all, 2e-3);
+    }
+
+    @Test
+    void everyNodeReportsTheSameMedianOfAFewValuesAndNoQuantileAboveTheLargest() {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, 12);
+        for (int i = 1; i <= 10; i++) cluster.add(10 * i);
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        assertThat(cluster.results()).hasSize(10);
+        for (AggregateResult result : cluster.results().values()) {
+            assertThat(result.spread().quantile(0.5)).isCloseTo(50, within(1.01));
+            assertThat(result.spread().quantile(0.9)).isCloseTo(90, within(1.81));
+            assertThat(result.spread().quantile(1)).isBetween(98.0, 100.0);
+        }
+    }
+
+    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
+    @ValueSource(longs = {1, 2, 3})
+    void anAggregateWithoutValuesEndsAndFreesItsName(long seed) {
+        ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
+                new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, seed).net;
+        net.add(10);
+        for (int i = 0; i < 64; i++)
+            net.ask(i % 10, new AggregateCommand.Contribute("job-" + i, 1)).result();
+        net.run(2 * EPOCH);
+        assertThat(net.ask(9, new AggregateCommand.Contribute("load", 1)).refusal())
+                .contains("64 aggregates");
+        for (int i = 0; i < 64; i++)
+            net.ask(i % 10, new AggregateCommand.Withdraw("job-" + i)).result();
+        net.run(4 * EPOCH);
+        long messages = net.messages();
+        net.run(10 * EPOCH);
+        assertThat(net.messages()).isEqualTo(messages);
+        net.ask(9, new AggregateCommand.Contribute("load", 1)).result();
+        net.run(3 * EPOCH);
+        for (int i = 0; i < 10; i++) assertThat(net.node(i).aggregates.keySet()).containsExactly("load");
+    }
+
+    @Test
+    void nodesWithoutAValueTakePart() {
+        AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 10);
+        values(cluster, 40);
+        int idle = cluster.net.add();
+        cluster.net.runUntil(EPOCH + 2 * SECOND);
+        AggregateResult result = cluster.net.node(idle).aggregates.get(NAME).completed;
+        assertThat(result).isNotNull();
+        assertThat(result.nodes()).isCloseTo(41, within(0.05));
+        assertThat(result.count()).isCloseTo(40, within(0.05));
+    }
+
+    @Test
+    void aRepeatedOfferMovesNothing() {
+        ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
+                new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 1).net;
+        net.add(2);
+        net.run(1);
+        Aggregator a = net.node(0);
+        Aggregator b = net.node(1);
+        List<Effect<AggregateMessage>> effects = new ArrayList<>();
+        a.handle(new Input.Commanded<>(1, new AggregateCommand.Contribute(NAME, 10)), net.moment(0), effects);
+        b.handle(new Input.Commanded<>(2, new AggregateCommand.Contribute(NAME, 20)), net.moment(1), effects);
+        net.runUntil(Aggregator.CYCLE_NANOS);
+        effects.clear();
+        a.handle(new Input.Tick<>(), net.moment(0), effects);
+        AggregateMessage offer = sent(effects.getFirst());
+        effects.clear();
+        for (int i = 0; i < 2; i++) b.handle(new Input.Received<>(net.address(0), offer), net.moment(1), effects);
+        assertThat(effects).hasSize(2);
+        assertThat(effects.get(0)).isEqualTo(effects.get(1));
+        assertThat(b.aggregates.get(NAME).mass.sum()).isEqualTo(15);
+        AggregateMessage flow = sent(effects.getFirst());
+        for (int i = 0; i < 2; i++) a.handle(new Input.Received<>(net.address(1), flow), net.moment(0), effects);
+        assertThat(a.aggregates.get(NAME).mass.sum()).isEqualTo(15);
+        assertThat(a.aggregates.get(NAME).mass.weight()
+                        + b.aggregates.get(NAME).mass.weight())
+                .isEqualTo(1);
+    }
+
+    private static AggregateMessage sent(Effect<AggregateMessage> effect) {
+        return ((Effect.Send<AggregateMessage>) effect).message();
+    }
+
+    @Test
+    void badNamesAndValuesAreRefused() {
+        ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
+                new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, 1).net;
+        net.add();
+        for (double bad : new double[] {Double.NaN, Double.POSITIVE_INFINITY})
+            assertThat(net.ask(0, new AggregateCommand.Contribute(NAME, bad)).refusal())
+                    .contains("finite");
+        for (String bad : new String[] {"", "x".repeat(65)})
+            assertThat(net.ask(0, new AggregateCommand.Contribute(bad, 1)).refusal())
+                    .contains("64");
+        assertThat(net.node(0).aggregates.keySet()).isEmpty();
+    }
+}

@@ -1,0 +1,42 @@
+package dev.grapevine.aggregate;
+
+/**
+ * Push-sum (Kempe, Dobra, Gehrke, FOCS 2003), for comparison only: a node keeps half of its mass and sends the other
+ * half to a random peer. Its estimate of the mean is {@code sum / weight}. A lost message loses its mass. The exchanges
+ * of {@link Aggregator} are answered, so they lose none and converge faster.
+ */
+public final class PushSum {
+    private double sum;
+    private double weight = 1;
+
+    /** Creates a node with {@code value}. */
+    public PushSum(double value) {
+        this.sum = value;
+    }
+
+    /**
+     * Half of a node's mass.
+     *
+     * @param sum of values
+     * @param weight of nodes
+     */
+    public record Half(double sum, double weight) {}
+
+    /** Removes half of the mass, to be sent to a peer. */
+    public Half give() {
+        sum /= 2;
+        weight /= 2;
+        return new Half(sum, weight);
+    }
+
+    /** Adds the half that a peer sent. */
+    public void take(Half half) {
+        sum += half.sum();
+        weight += half.weight();
+    }
+
+    /** This node's estimate of the mean. */
+    public double estimate() {
+        return sum / weight;
+    }
+}

@@ -1,0 +1,152 @@
+package dev.grapevine.rumor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.rumor.RumorMessage.Copies;
+import dev.grapevine.rumor.RumorMessage.Copy;
+import dev.grapevine.rumor.RumorMessage.Digest;
+import dev.grapevine.rumor.RumorMessage.Line;
+import dev.grapevine.rumor.RumorMessage.Range;
+import dev.grapevine.rumor.RumorMessage.Request;
+import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RumorMessageTest {
+    private static final long SEED = Long.getLong("grapevine.seed", 4711);
+
+    private static byte[] encoded(RumorMessage message) {
+        ByteBuffer bytes = ByteBuffer.allocate(message.sizeBytes());
+        message.encode(bytes);
+        assertThat(bytes.hasRemaining()).isFalse();
+        return bytes.array();
+    }
+
+    private static String hex(RumorMessage message) {
+        return HexFormat.of().formatHex(encoded(message));
+    }
+
+    @Test
+    void theBytesMatchTheDocumentedFormat() {
+        Line line = new Line(0x0102030405060708L, List.of(new Range(3, 302), new Range(305, 305)));
+        String bytes = "0102030405060708" + "02" + "03" + "ab02" + "03" + "00";
+        assertThat(hex(new Digest(true, false, true, 1, 2, List.of(line))))
+                .isEqualTo("01" + "05" + "0000000000000001" + "0000000000000002" + "01" + bytes);
+        assertThat(hex(new Digest(false, true, false, Long.MIN_VALUE, Long.MAX_VALUE, List.of())))
+                .isEqualTo("01" + "0a" + "00");
+        assertThat(hex(new Request(List.of(line)))).isEqualTo("02" + "01" + bytes);
+        assertThat(hex(new Copies(List.of(new Copy(1, 300, 7, 2, "a", new byte[] {9})))))
+                .isEqualTo("03" + "01" + "0000000000000001" + "ac02" + "07" + "02" + "0161" + "0109");
+    }
+
+    @Test
+    void everyMessageIsReadAsWrittenAndEveryPrefixIsMalformed() {
+        RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(SEED);
+        for (int i = 0; i < 2_000; i++) {
+            byte[] bytes = encoded(message(random));
+            assertThat(encoded(RumorMessage.decode(ByteBuffer.wrap(bytes)))).isEqualTo(bytes);
+            for (int length = 0; length < bytes.length; length++) {
+                ByteBuffer part = ByteBuffer.wrap(bytes, 0, length);
+                assertThatThrownBy(() -> RumorMessage.decode(part)).isInstanceOf(MalformedPacketException.class);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "00",
+                "011800", // an unknown flag
+                "0100" + "0000000000000002" + "0000000000000001" + "00", // low above high
+                "02ffffffff07", // two billion lines
+                "0201" + "0000000000000001" + "ffffffff07", // two billion ranges
+                "0201" + "0000000000000001" + "01" + "0000", // the number 0
+                "0201" + "0000000000000001" + "02" + "0100" + "0100", // ranges that touch
+                "0201" + "0000000000000001" + "01" + "01" + "80808080808080808001", // beyond 2^62
+                "0301" + "0000000000000001" + "00" + "00" + "00" + "0161" + "0109", // the number 0
+            })
+    void hostileBytesAreMalformed(String hostile) {
+        assertThatThrownBy(
+                        () -> RumorMessage.decode(ByteBuffer.wrap(HexFormat.of().parseHex(hostile))))
+                .isInstanceOf(MalformedPacketException.class);
+    }
+
+    @Test
+    void rangesBehaveLikeASetOfNumbers() {
+        RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(SEED);
+        for (int run = 0; run < 500; run++) {
+            Ranges ranges = new Ranges();
+            boolean[] set = new boolean[102];
+            for (int i = 0; i < 12; i++) {
+                int first = 1 + random.nextInt(100);
+                int last = Math.min(100, first + random.nextInt(9));
+                ranges.add(new Range(first, last));
+                for (int number = first; number <= last; number++) set[number] = true;
+            }
+            int from = 1 + random.nextInt(100);
+            boolean[] above = new boolean[102];
+            for (Range range : ranges.from(from))
+                for (long n = range.first(); n <= range.last(); n++) above[(int) n] = true;
+            boolean[] missing = new boolean[102];
+            for (Range range : ranges.missing(List.of(new Range(from, 100))))
+                for (long n = range.first(); n <= range.last(); n++) missing[(int) n] = true;
+            int count = 0;
+            for (int number = 1; number <= 100; number++) {
+                assertThat(ranges.contains(number)).isEqualTo(set[number]);
+                assertThat(above[number]).isEqualTo(number >= from && set[number]);
+                assertThat(missing[number]).isEqualTo(number >= from && !set[number]);
+                if (set[number] && !set[number - 1]) count++;
+            }
+            assertThat(ranges.from(0)).hasSize(count);
+        }
+    }
+
+    private static RumorMessage message(RandomGenerator random) {
+        return switch (random.nextInt(3)) {
+            case 0 -> {
+                long low = random.nextLong();
+                yield new Digest(
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        random.nextBoolean(),
+                        low,
+                        Math.max(low, random.nextLong()),
+                        lines(random));
+            }
+            case 1 -> new Request(lines(random));
+            default -> {
+                List<Copy> copies = new ArrayList<>();
+                for (int i = random.nextInt(4); i > 0; i--)
+                    copies.add(new Copy(
+                            random.nextLong(),
+                            1 + (random.nextLong() >>> 2 + random.nextInt(60)),
+                            random.nextLong() >>> 1 + random.nextInt(60),
+                            random.nextInt(RumorMessage.MAX_HOPS + 1),
+                            "node" + random.nextInt(99),
+                            new byte[random.nextInt(9)]));
+                yield new Copies(copies);
+            }
+        };
+    }
+
+    private static List<Line> lines(RandomGenerator random) {
+        List<Line> lines = new ArrayList<>();
+        for (int i = random.nextInt(4); i > 0; i--) {
+            Ranges ranges = new Ranges();
+            for (int j = 1 + random.nextInt(4); j > 0; j--) {
+                long first = 1 + (random.nextLong() >>> 3 + random.nextInt(59));
+                ranges.add(new Range(first, first + random.nextInt(300)));
+            }
+            lines.add(new Line(random.nextLong(), ranges.from(1)));
+        }
+        return lines;
+    }
+}

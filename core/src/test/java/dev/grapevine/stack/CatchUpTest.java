@@ -1,0 +1,36 @@
+package dev.grapevine.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.protocol.Mark;
+import dev.grapevine.protocol.ProtocolNet;
+import dev.grapevine.stack.CatchUp.Had;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When a newcomer has what the others had. */
+class CatchUpTest {
+    private static final long SECOND = 1_000_000_000L;
+    private static final int WRITER = 0;
+
+    /** Only the writer has its second message. */
+    private final ProtocolNet<CatchUp.Message, CatchUp.Await, CatchUp> net = new ProtocolNet<>(
+            CatchUp.Message::decode,
+            (self, random) -> new CatchUp(
+                    () -> List.of(new Had(40, new Mark(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
+                    had -> had.mark().last() == 1),
+            3);
+
+    @Test
+    void aNewcomerDoesNotWaitForWhatOnlyADeadMemberHad() {
+        net.add(4);
+        net.run(SECOND);
+        ProtocolNet.Reply reply = net.ask(3, new CatchUp.Await(60 * SECOND));
+        net.run(SECOND / 2);
+        assertThat(reply.isDone()).as("the writer may still send it").isFalse();
+        net.crash(WRITER);
+        net.run(3 * SECOND);
+        assertThat(reply.isDone()).isTrue();
+        assertThat(reply.refusal()).isNull();
+    }
+}

@@ -1,0 +1,35 @@
+package dev.grapevine.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.wire.KeyRing;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the arithmetic of docs/protocols/native.md on idle nodes in a perfect network with a delay of 1 ms. */
+class IdleBudgetTest {
+    private static final int HEADERS = 28; // IPv4 and UDP
+
+    private long bytes;
+
+    @ParameterizedTest(name = "{0} nodes, sealed: {1}, at most {2} B/s")
+    @CsvSource({"2, false, 89", "20, false, 89", "60, false, 89", "20, true, 143"})
+    void anIdleNodeSendsOnePingAndOneAckASecondInAnyCluster(int size, boolean sealed, int most) {
+        KeyRing keys = sealed ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null;
+        NodeNet net = new NodeNet(size, keys) {
+            @Override
+            void sent(int from, int to, byte[] packet) {
+                bytes += packet.length + HEADERS;
+            }
+        };
+        net.run(60 * NodeNet.SECOND);
+        for (NodeMachine node : net.nodes)
+            assertThat(node.membership().liveMembers()).isEqualTo(size);
+        bytes = 0;
+        net.run(100 * NodeNet.SECOND);
+        double perNodeAndSecond = bytes / 100.0 / size;
+        // 3 to 4 B/s of it are coordinates, sent once a minute. Sequences below 128 take a byte less, and a node's
+        // phase may add one probe within the hundred seconds.
+        assertThat(perNodeAndSecond).isBetween(most - 3.0, most * 1.01);
+    }
+}

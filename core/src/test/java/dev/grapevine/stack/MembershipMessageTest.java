@@ -1,0 +1,196 @@
+package dev.grapevine.stack;
+
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.member;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Outcome;
+import dev.grapevine.membership.Path;
+import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.swim.HyParView;
+import dev.grapevine.swim.Message;
+import dev.grapevine.swim.Message.Update;
+import dev.grapevine.swim.Message.Verdict;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.Wire;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class MembershipMessageTest {
+    // Types in docs/protocols/native.md.
+    private static final int PING_REQUEST = 3;
+    private static final int NACK = 4;
+    private static final int ACCUSE = 5;
+    private static final int SYNC_REQUEST = 8;
+    private static final int SYNC_SUMMARY = 9;
+    private static final int SYNC_PULL = 10;
+    private static final int KNOWN = 11;
+    private static final int FAILED = 15;
+
+    private static final Member FULL = new Member(
+            "näme",
+            Member.MAX_GENERATION,
+            Member.MAX_INCARNATION,
+            Status.SUSPECT,
+            Address.parse("[2001:db8::1]:65535", 0),
+            Tags.of(Map.of("role", "db", "zone", "eu")),
+            1,
+            255);
+
+    static List<Message> messages() {
+        return List.of(
+                new Message.Ping(0, 0, 0),
+                new Message.Ping(0xFFFF, -1, Integer.MIN_VALUE),
+                new Message.Ack(300, 77),
+                new Message.PingRequest(5, 6, address(1)),
+                new Message.PingRequest(5, 6, FULL.address()),
+                new Message.Nack(0xFFFF),
+                new Message.Accuse("a", 1, 2),
+                new Message.Join(member(1), address(2)),
+                new Message.Join(FULL, FULL.address()),
+                new Message.Seen(FULL.address()),
+                new Message.Views(FULL, new HyParView.Message.ForwardJoin(address(1), 6)),
+                new Message.Views(FULL, new HyParView.Message.Shuffle(address(1), List.of(FULL.address()), 6)),
+                new Message.SyncRequest(4, new int[16]),
+                new Message.SyncRequest(8, new int[256]),
+                new Message.SyncSummary(5, 31, 1, -1, new int[0], new int[0]),
+                new Message.SyncSummary(8, 255, 0, 9, new int[] {1, 2}, new int[] {3, 4}),
+                new Message.SyncPull(new int[0]),
+                new Message.SyncPull(new int[] {-1, 0, 1}),
+                new Message.Known(FULL.as(Status.LEFT, 1)),
+                new Message.Duplicate(FULL, 86_400_000),
+                new Message.Announce(0, 0, -1, Message.Announce.Kind.JOINED, List.of(), List.of()),
+                new Message.Announce(1, 2, 3, Message.Announce.Kind.WELCOMED, List.of(member(1)), List.of()),
+                new Message.Announce(
+                        0xFFFF,
+                        Long.MIN_VALUE,
+                        7,
+                        Message.Announce.Kind.RETURNED,
+                        List.of(FULL, member(1)),
+                        List.of(member(2))),
+                new Update.Alive(FULL, 255),
+                new Update.Suspect("a", 1, 2, "b", 3),
+                new Update.Failed("a", 1, 2, new Verdict("j", List.of(), List.of(), 0, 0), 3),
+                new Update.Failed("a", 1, 2, verdict(), 0),
+                new Update.Left("a", 1, 2, "operator", 9));
+    }
+
+    private static Verdict verdict() {
+        return new Verdict(
+                "judge",
+                List.of("a", "b", "c", "d"),
+                List.of(
+                        new Verdict.Probe(Path.DATAGRAM, Outcome.TIMEOUT, 200),
+                        new Verdict.Probe(Path.RELAY, Outcome.NACK, 0),
+                        new Verdict.Probe(Path.STREAM, Outcome.REFUSED, (1L << 40) - 1)),
+                8,
+                123_456);
+    }
+
+    private static ByteBuffer encoded(Message message) {
+        ByteBuffer buffer = ByteBuffer.allocate(4096);
+        Part.of(message).put(buffer);
+        return buffer.flip();
+    }
+
+    private static Message decoded(ByteBuffer packet) {
+        int type = Wire.u8(packet);
+        int length = (int) Wire.varint(packet, 4096);
+        assertThat(packet.remaining()).isEqualTo(length);
+        return Message.decode(type, packet, member -> member);
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void aMessageIsReadAsWrittenAndItsSizeIsExact(Message message) {
+        ByteBuffer packet = encoded(message);
+        assertThat(Part.of(message).sizeBytes()).isEqualTo(packet.remaining());
+        Message back = decoded(packet);
+        assertThat(packet.hasRemaining()).isFalse();
+        // Records with arrays have no value equality, so compare their bytes.
+        assertThat(back).hasSameClassAs(message);
+        assertThat(encoded(back)).isEqualTo(encoded(message));
+        assertThat(back).usingRecursiveComparison().usingOverriddenEquals().isEqualTo(message);
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void everyTruncatedBodyIsMalformed(Message message) {
+        ByteBuffer packet = encoded(message);
+        int type = Wire.u8(packet);
+        int length = (int) Wire.varint(packet);
+        boolean hasOptional = message instanceof Message.Ack ack && ack.digest() != 0; // the last four bytes
+        for (int cut = 0; cut < length; cut++) {
+            if (hasOptional && cut == length - 4) continue;
+            ByteBuffer body = packet.slice(packet.position(), cut);
+            assertThatThrownBy(() -> Message.decode(type, body, member -> member))
+                    .as("%d of %d bytes", cut, length)
+                    .isInstanceOf(MalformedPacketException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void fieldsOfANewerVersionAreSkipped(Message message) {
+        ByteBuffer packet = encoded(message);
+        int type = Wire.u8(packet);
+        int length = (int) Wire.varint(packet);
+        ByteBuffer longer = ByteBuffer.allocate(length + 3).put(packet).flip().limit(length + 3);
+        Message back = Message.decode(type, longer, member -> member);
+        assertThat(back).isNotNull();
+        assertThat(encoded(back)).isEqualTo(encoded(message));
+        assertThat(longer.remaining()).isEqualTo(3);
+    }
+
+    @Test
+    void anUnknownTypeIsDecodedAsNull() {
+        for (int type = 19; type < 256; type++)
+            assertThat(Message.decode(type, ByteBuffer.allocate(9), member -> member))
+                    .isNull();
+        assertThat(Message.decode(0, ByteBuffer.allocate(9), member -> member)).isNull();
+    }
+
+    @Test
+    void aProbeAndItsAnswerKeepTheIdleBudget() {
+        // docs/protocols/native.md: sequences of a probe take at most two bytes.
+        assertThat(Part.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes()).isEqualTo(12);
+        assertThat(Part.of(new Message.Ack((1 << 14) - 1, 0)).sizeBytes()).isEqualTo(4);
+    }
+
+    private static void isMalformed(int type, int... body) {
+        byte[] bytes = new byte[body.length];
+        for (int i = 0; i < body.length; i++) bytes[i] = (byte) body[i];
+        assertThatThrownBy(() -> Message.decode(type, ByteBuffer.wrap(bytes), member -> member))
+                .isInstanceOf(MalformedPacketException.class);
+    }
+
+    @Test
+    void aValueOutOfItsRangeIsMalformed() {
+        isMalformed(NACK, 0x80, 0x80, 4); // sequence 65536
+        isMalformed(ACCUSE, 0, 1, 1); // a name of no bytes
+        isMalformed(ACCUSE, 1, 'a', 255, 255, 255, 255, 255, 255, 127, 0); // generation above 48 bits
+        isMalformed(ACCUSE, 1, 'a', 0, 255, 255, 255, 255, 255, 127); // incarnation above 40 bits
+        isMalformed(KNOWN, 4, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 1, 1, 0); // no such status
+        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 0, 1, 1, 0); // port 0
+        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // the wildcard
+        // It asks a helper to write to port 0.
+        isMalformed(PING_REQUEST, 0, 0, 0, 0, 0, 4, 10, 0, 0, 1, 0, 0);
+        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // protocols 2..1
+        isMalformed(SYNC_REQUEST, 3);
+        isMalformed(SYNC_REQUEST, 9);
+        isMalformed(SYNC_SUMMARY, 4, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0); // bucket 16 of 16
+        isMalformed(SYNC_PULL, 0x81, 0x20); // 4097 tags
+        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 5); // five confirmers
+        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 7); // seven probes
+        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 3, 0, 0, 0, 0); // no such path
+        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 0, 6, 0, 0, 0); // no such outcome
+    }
+}

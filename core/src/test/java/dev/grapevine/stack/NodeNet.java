@@ -1,0 +1,209 @@
+package dev.grapevine.stack;
+
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.random;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Command;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Exchange;
+import dev.grapevine.core.Input;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.KeyRing;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/** Whole nodes in simulated time on a perfect network with a delay of a millisecond. */
+class NodeNet {
+    static final long SECOND = 1_000_000_000L;
+    private static final long DELAY_NANOS = 1_000_000;
+
+    private record Arrival(long atNanos, long order, int to, Input input) implements Comparable<Arrival> {
+        @Override
+        public int compareTo(Arrival other) {
+            int byTime = Long.compare(atNanos, other.atNanos);
+            return byTime == 0 ? Long.compare(order, other.order) : byTime;
+        }
+    }
+
+    /** One end of a stream. */
+    private record End(int node, long stream) {}
+
+    final List<NodeMachine> nodes = new ArrayList<>();
+    private final PriorityQueue<Arrival> underWay = new PriorityQueue<>();
+    private final Map<End, End> streams = new HashMap<>(); // only looked up
+    private final Effects effects = new Effects();
+    int away = -1; // no packet reaches or leaves this node
+    private long now;
+    private long order;
+
+    /** Starts this many nodes, which join through the first one. */
+    NodeNet(int size, @Nullable KeyRing keys) {
+        for (int i = 0; i < size; i++) nodes.add(new NodeMachine(settings(i, keys), random(i)));
+        for (int i = 0; i < size; i++) {
+            give(i, new Input.Tick());
+            if (i > 0) command(i, new MemberCommand.Join(List.of(address(1).toString())));
+        }
+    }
+
+    static NodeSettings settings(int node, @Nullable KeyRing keys) {
+        MembershipSettings lan = MembershipSettings.of(Profile.LAN);
+        return settings("c", "n" + node, 1000, address(node + 1), keys, node + 1, lan);
+    }
+
+    /** No tags, and rumors go by push and pull to one member in each gossip period. */
+    static NodeSettings settings(
+            String cluster,
+            String name,
+            long generation,
+            Address address,
+            @Nullable KeyRing keys,
+            long secret,
+            MembershipSettings membership) {
+        return new NodeSettings(
+                cluster,
+                name,
+                generation,
+                address,
+                Tags.NONE,
+                keys,
+                secret,
+                membership,
+                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                List.of(),
+                PartSettings.DEFAULT);
+    }
+
+    /** A node sends a packet, as a datagram or on a stream. */
+    void sent(int from, int to, byte[] packet) {}
+
+    /** A node publishes an event. */
+    void published(int node, Event event) {}
+
+    void command(int node, Command command) {
+        give(node, new Input.Commanded(++order, command));
+    }
+
+    /** Sends a datagram. */
+    void send(int from, int to, byte[] packet) {
+        if (isOpen(from, to)) plan(to, 1, new Input.Datagram(address(from + 1), ByteBuffer.wrap(packet)));
+    }
+
+    /** Sends packets on a new stream and closes it. */
+    void sendByStream(int from, int to, byte[]... packets) {
+        long stream = - ++order;
+        plan(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
+        for (byte[] packet : packets) {
+            ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER_BYTES + packet.length);
+            plan(
+                    to,
+                    1,
+                    new Input.StreamBytes(
+                            stream, frame.putInt(packet.length).put(packet).flip()));
+        }
+        plan(to, 2, new Input.StreamClosed(stream, CloseReason.REMOTE));
+    }
+
+    private boolean isOpen(int from, int to) {
+        return from != away && to != away && to >= 0 && to < nodes.size();
+    }
+
+    private void plan(int to, int hops, Input input) {
+        underWay.add(new Arrival(now + hops * DELAY_NANOS, order++, to, input));
+    }
+
+    private void give(int node, Input input) {
+        nodes.get(node).handle(input, now, effects);
+        List<Effect> performed = new ArrayList<>();
+        for (Effect effect : effects.list())
+            performed.add(
+                    switch (effect) {
+                        case Effect.SendDatagram(Address to, ByteBuffer packet) ->
+                            new Effect.SendDatagram(to, copy(packet));
+                        case Effect.WriteStream(long stream, ByteBuffer bytes) ->
+                            new Effect.WriteStream(stream, copy(bytes));
+                        default -> effect;
+                    });
+        effects.clear();
+        for (Effect effect : performed) perform(node, effect);
+    }
+
+    private static ByteBuffer copy(ByteBuffer bytes) {
+        return ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
+    }
+
+    private void perform(int node, Effect effect) {
+        switch (effect) {
+            case Effect.SendDatagram(Address to, ByteBuffer packet) -> {
+                sent(node, node(to), packet.array());
+                send(node, node(to), packet.array());
+            }
+            case Effect.OpenStream(long stream, Address to, long timeout) -> {
+                if (!isOpen(node, node(to))) {
+                    plan(node, 1, new Input.StreamClosed(stream, CloseReason.TIMED_OUT));
+                    return;
+                }
+                End peer = new End(node(to), - ++order);
+                streams.put(new End(node, stream), peer);
+                streams.put(peer, new End(node, stream));
+                plan(peer.node(), 1, new Input.StreamAccepted(peer.stream(), address(node + 1)));
+                plan(node, 2, new Input.StreamConnected(stream));
+            }
+            case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
+                End peer = streams.get(new End(node, stream));
+                if (peer == null) return;
+                byte[] frame = bytes.array();
+                sent(node, peer.node(), Arrays.copyOfRange(frame, Frames.HEADER_BYTES, frame.length));
+                plan(peer.node(), 1, new Input.StreamBytes(peer.stream(), bytes));
+                plan(node, 1, new Input.StreamDrained(stream));
+            }
+            case Effect.CloseStream(long stream) -> {
+                End peer = streams.remove(new End(node, stream));
+                plan(node, 1, new Input.StreamClosed(stream, CloseReason.LOCAL));
+                if (peer != null && streams.remove(peer) != null)
+                    plan(peer.node(), 1, new Input.StreamClosed(peer.stream(), CloseReason.REMOTE));
+            }
+            case Effect.Publish(Event event) -> published(node, event);
+            default -> {}
+        }
+    }
+
+    private static int node(Address address) {
+        return (int) (address.low() & 0xFFFF) - 1;
+    }
+
+    void run(long nanos) {
+        long until = now + nanos;
+        while (true) {
+            int due = -1;
+            long next = underWay.isEmpty() ? Long.MAX_VALUE : underWay.peek().atNanos();
+            for (int i = 0; i < nodes.size(); i++) {
+                if (nodes.get(i).nextDeadlineNanos() >= next) continue;
+                next = nodes.get(i).nextDeadlineNanos();
+                due = i;
+            }
+            if (next > until) break;
+            now = Math.max(now, next);
+            if (due >= 0) {
+                give(due, new Input.Tick());
+            } else {
+                Arrival arrival = underWay.remove();
+                give(arrival.to(), arrival.input());
+            }
+        }
+        now = until;
+    }
+}

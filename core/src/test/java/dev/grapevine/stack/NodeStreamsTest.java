@@ -1,0 +1,209 @@
+package dev.grapevine.stack;
+
+import static dev.grapevine.swim.Members.address;
+import static dev.grapevine.swim.Members.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.membership.Member;
+import dev.grapevine.swim.Membership;
+import dev.grapevine.swim.Message;
+import dev.grapevine.swim.UpdateQueue;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.Wire;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Protocol messages on streams: one stream per peer, opened on demand, limited, and closed when idle. */
+class NodeStreamsTest {
+    private static final int TYPE = 40;
+    private static final long SECOND = 1_000_000_000L;
+    private static final Member SELF = member(1);
+    private static final Address PEER = address(2);
+
+    private record Blob(int size) implements Encodable {
+        @Override
+        public Blob pass(Fields f) {
+            f.raw(new byte[size], size);
+            return this;
+        }
+    }
+
+    private final List<String> reports = new ArrayList<>();
+    private final Effects effects = new Effects();
+    private final Envelope envelope = new Envelope("c", null, 1);
+    private final Contacts contacts = new Contacts(envelope, Long.MAX_VALUE);
+    private final PacketWriter writer = new PacketWriter(envelope, contacts, new UpdateQueue(), () -> 1);
+    private final NodeStreams streams = new NodeStreams(
+            new NodeStreams.Receiver() {
+                @Override
+                public boolean messages(ByteBuffer body, NodeStreams.Stream from) {
+                    reports.add("messages of " + body.remaining() + " from " + from.peer);
+                    return body.remaining() > 1;
+                }
+
+                @Override
+                public void probed(Membership.Input outcome) {
+                    if (outcome
+                            instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
+                        reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
+                }
+
+                @Override
+                public void broken(Address peer) {
+                    reports.add("broken " + peer);
+                }
+
+                @Override
+                public void bad(MalformedPacketException.Reason reason, Address from) {
+                    reports.add("bad " + reason);
+                }
+            },
+            writer,
+            envelope);
+
+    private List<Effect> at(long nowNanos, Runnable input) {
+        effects.clear();
+        contacts.begin(nowNanos, effects, SELF, 1);
+        writer.begin(effects);
+        streams.begin(nowNanos, effects, SELF);
+        input.run();
+        streams.closeFinished();
+        return effects.list();
+    }
+
+    private void send(int sizeBytes, boolean accepted) {
+        assertThat(streams.send(PEER, TYPE, new Blob(sizeBytes), SECOND)).isEqualTo(accepted);
+    }
+
+    @Test
+    void theFirstMessageOpensAStreamAndLaterOnesShareIt() {
+        assertThat(at(0, () -> send(10, true))).containsExactly(new Effect.OpenStream(1, PEER, SECOND));
+        assertThat(at(1, () -> send(20, true))).isEmpty();
+        List<Effect> sent = at(2, () -> streams.connected(1));
+        assertThat(sent)
+                .hasSize(3)
+                .allMatch(effect -> effect instanceof Effect.WriteStream write && write.stream() == 1);
+        assertThat(types(sent.get(0))).as("what opens a stream is small").isEmpty();
+        assertThat(types(sent.get(1))).containsExactly(11, TYPE); // the sender, then the message
+        assertThat(types(sent.get(2))).containsExactly(TYPE);
+        assertThat(at(3, () -> send(30, true))).hasSize(1);
+    }
+
+    private static List<Integer> types(Effect written) {
+        ByteBuffer frame = ((Effect.WriteStream) written).bytes().duplicate();
+        frame.position(Frames.HEADER_BYTES);
+        ByteBuffer body = new Envelope("c", null, 2).body(frame);
+        List<Integer> types = new ArrayList<>();
+        while (body.hasRemaining()) {
+            types.add(Wire.u8(body));
+            int length = (int) Wire.varint(body, body.remaining());
+            body.position(body.position() + length);
+        }
+        return types;
+    }
+
+    @Test
+    void sendingPausesWhileAPeerReadsNothing() {
+        at(0, () -> send(1, true));
+        at(0, () -> streams.connected(1));
+        at(0, () -> send(5 << 20, true)); // a single message above the limit may wait
+        assertThat(at(0, () -> send(1, false))).isEmpty();
+        at(0, () -> streams.drained(1));
+        assertThat(at(0, () -> send(1, true))).hasSize(1);
+    }
+
+    @Test
+    void aStreamThatBreaksWithUnsentMessagesIsReported() {
+        at(0, () -> send(1, true));
+        at(0, () -> streams.closed(1, CloseReason.REFUSED));
+        assertThat(reports).containsExactly("broken " + PEER);
+        assertThat(at(0, () -> send(1, true))).containsExactly(new Effect.OpenStream(2, PEER, SECOND));
+    }
+
+    @Test
+    void anIdleStreamIsClosedWithoutAReport() {
+        at(0, () -> send(1, true));
+        at(0, () -> streams.connected(1));
+        at(0, () -> streams.drained(1));
+        assertThat(at(4 * SECOND, streams::tick)).isEmpty();
+        assertThat(at(5 * SECOND, streams::tick)).containsExactly(new Effect.CloseStream(1));
+        reports.clear();
+        at(5 * SECOND, () -> streams.closed(1, CloseReason.LOCAL));
+        assertThat(reports).isEmpty();
+        assertThat(streams.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void aStreamWithUnsentBytesIsNotIdle() {
+        at(0, () -> send(1, true));
+        at(0, () -> streams.connected(1));
+        assertThat(at(5 * SECOND, streams::tick)).isEmpty();
+    }
+
+    @Test
+    void aPeersStreamIsClosedAfterABadPacket() {
+        at(0, () -> streams.accepted(-1, PEER));
+        assertThat(at(0, () -> streams.bytes(-1, frame(2)))).isEmpty();
+        assertThat(at(0, () -> streams.bytes(-1, frame(1)))).containsExactly(new Effect.CloseStream(-1));
+        assertThat(reports).containsExactly("messages of 2 from " + PEER, "messages of 1 from " + PEER);
+    }
+
+    private ByteBuffer frame(int bodyBytes) {
+        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER_BYTES + Envelope.CLEAR_BYTES + bodyBytes);
+        envelope.open(frame.putInt(Envelope.CLEAR_BYTES + bodyBytes));
+        envelope.close(frame.put(new byte[bodyBytes]), Frames.HEADER_BYTES);
+        return frame.flip();
+    }
+
+    private static boolean closes(List<Effect> effects, long stream) {
+        return effects.contains(new Effect.CloseStream(stream));
+    }
+
+    @Test
+    void strangersGetFewStreamsForAShortTimeAndMembersKeepTheirs() {
+        at(0, () -> streams.accepted(-1, PEER));
+        at(0, () -> streams.bytes(-1, frame(0)));
+        int closed = 0;
+        for (long id = -2; id >= -1_000; id--) {
+            long stream = id;
+            closed += at(1, () -> streams.accepted(stream, address(9))).size();
+        }
+        assertThat(closed).as("the oldest strangers make room").isEqualTo(999 - 256);
+        // A new member still gets a stream.
+        at(2, () -> streams.accepted(-1_001, PEER));
+        assertThat(at(2, () -> streams.bytes(-1_001, frame(0)))).isEmpty();
+        assertThat(at(2, () -> streams.bytes(-1_001, frame(100_000)))).isEmpty();
+        // A stranger cannot keep a stream open with a byte now and then.
+        at(2 * SECOND, () -> streams.bytes(-1_000, ByteBuffer.wrap(new byte[1])));
+        List<Effect> late = List.copyOf(at(1 + 3 * SECOND, streams::tick));
+        assertThat(late).hasSize(255).contains(new Effect.CloseStream(-1_000));
+        assertThat(closes(late, -1) || closes(late, -1_001)).isFalse();
+    }
+
+    @Test
+    void aStrangerThatAnnouncesALargePacketIsCutOffAtOnce() {
+        at(0, () -> streams.accepted(-1, PEER));
+        ByteBuffer large = ByteBuffer.allocate(4).putInt(1 << 20).flip();
+        assertThat(closes(at(0, () -> streams.bytes(-1, large)), -1)).isTrue();
+    }
+
+    @Test
+    void aFailedStreamIsReportedToItsProbeUnlessItWasAnswered() {
+        at(0, () -> streams.open(PEER, 7, new Message.Ping(7, 0, 0), SECOND));
+        at(0, () -> streams.closed(1, CloseReason.TIMED_OUT));
+        at(0, () -> streams.open(PEER, 8, new Message.Ping(8, 0, 0), SECOND));
+        at(0, () -> streams.connected(2));
+        at(0, () -> streams.bytes(2, frame(2)));
+        at(0, () -> streams.closed(2, CloseReason.REMOTE));
+        assertThat(reports).containsExactly("probe 7 of " + PEER + " failed: TIMED_OUT", "messages of 2 from " + PEER);
+    }
+}

@@ -1,0 +1,69 @@
+package dev.grapevine.stack;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Input;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.nio.ByteBuffer;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.random.RandomGeneratorFactory;
+
+/** Sends a node any body in a valid envelope, by datagram and by stream. The node must continue to work. */
+public final class PacketFuzz {
+    private static final Address PEER = Address.ipv4(0x0A00_0002, 7946);
+    private static final long SECOND = 1_000_000_000L;
+
+    private PacketFuzz() {}
+
+    /** Runs one input. */
+    public static void fuzzerTestOneInput(byte[] body) {
+        if (body.length > 60_000) return;
+        MembershipSettings times = MembershipSettings.of(Profile.LAN);
+        NodeMachine node = new NodeMachine(
+                NodeNet.settings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, times),
+                RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
+                        .create(1));
+        give(node, new Input.Tick(), 0);
+        Envelope envelope = new Envelope("fuzz", null, 2);
+        ByteBuffer packet = ByteBuffer.allocate(Frames.HEADER_BYTES + envelope.overheadBytes() + body.length);
+        packet.putInt(envelope.overheadBytes() + body.length);
+        envelope.open(packet);
+        packet.put(body);
+        envelope.close(packet, Frames.HEADER_BYTES);
+        packet.flip();
+
+        give(node, new Input.Datagram(PEER, packet.duplicate().position(Frames.HEADER_BYTES)), 1);
+        long bad = badPackets(node);
+        if (bad + node.goodPackets() != 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
+        if (bad == 1 && node.membership().liveMembers() != 1)
+            throw new AssertionError("a bad packet changed the table");
+        give(node, new Input.StreamAccepted(-1, PEER), 2);
+        ByteBuffer start = ByteBuffer.allocate(Frames.HEADER_BYTES + envelope.overheadBytes());
+        start.putInt(envelope.overheadBytes());
+        envelope.open(start);
+        envelope.close(start, Frames.HEADER_BYTES);
+        give(node, new Input.StreamBytes(-1, start.flip()), 3); // the sender is no longer a stranger
+        give(node, new Input.StreamBytes(-1, packet), 3);
+        if (badPackets(node) != 2 * bad) throw new AssertionError("a stream is judged unlike a datagram");
+        for (int i = 1; i <= 20; i++) give(node, new Input.Tick(), i * SECOND);
+    }
+
+    private static void give(NodeMachine node, Input input, long nowNanos) {
+        Effects effects = new Effects();
+        node.handle(input, nowNanos, effects);
+        for (Effect effect : effects.list()) {
+            if (effect instanceof Effect.SendDatagram(Address to, ByteBuffer sent)
+                    && (!sent.hasRemaining() || to.port() == 0)) throw new AssertionError("cannot be sent: " + effect);
+        }
+    }
+
+    private static long badPackets(NodeMachine node) {
+        long sum = 0;
+        for (Reason reason : Reason.values()) sum += node.badPackets(reason);
+        return sum;
+    }
+}

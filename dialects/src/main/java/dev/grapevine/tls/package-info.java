@@ -1,5 +1,0 @@
-/** Encryption for machines that know nothing of it. */
-@NullMarked
-package dev.grapevine.tls;
-
-import org.jspecify.annotations.NullMarked;

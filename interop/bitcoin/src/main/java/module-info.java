@@ -1,0 +1,10 @@
+/** Bitcoin's peer-to-peer protocol, spoken natively: wire and machine, no sockets. */
+module dev.grapevine.bitcoin {
+    requires static transitive org.jspecify;
+    requires transitive dev.grapevine.core;
+    requires dev.grapevine;
+
+    exports dev.grapevine.bitcoin;
+    exports dev.grapevine.bitcoin.node;
+    exports dev.grapevine.bitcoin.wire;
+}

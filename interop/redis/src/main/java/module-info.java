@@ -1,0 +1,10 @@
+/** The bus of Redis Cluster, spoken natively. */
+module dev.grapevine.redis {
+    requires static transitive org.jspecify;
+    requires transitive dev.grapevine.core;
+    requires dev.grapevine;
+
+    exports dev.grapevine.redis;
+    exports dev.grapevine.redis.node;
+    exports dev.grapevine.redis.bus;
+}

@@ -1,0 +1,19 @@
+package dev.grapevine.serf.agent;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** The agent's log levels, lowest first, with the names in its log lines. */
+enum LogLevel {
+    TRACE,
+    DEBUG,
+    INFO,
+    WARN,
+    ERR;
+
+    /** The level of this name in any case, or null. */
+    static @Nullable LogLevel named(String name) {
+        for (LogLevel level : values()) if (level.name().equals(name.toUpperCase(Locale.ROOT))) return level;
+        return null;
+    }
+}

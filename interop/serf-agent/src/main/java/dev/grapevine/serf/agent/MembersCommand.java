@@ -1,0 +1,78 @@
+package dev.grapevine.serf.agent;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.rpc.RpcBody;
+import dev.grapevine.serf.rpc.RpcMember;
+import dev.grapevine.serf.rpc.RpcRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** {@code serf members}. */
+final class MembersCommand {
+    private MembersCommand() {}
+
+    static int run(ClientCall call) throws UserError {
+        call.flags.with("detailed", false).with("role", "").with("status", "").with("format", "text");
+        call.flags.list("tag").with("name", "");
+        if (!call.parse()) return ClientCall.FAILED;
+        List<String> pairs = new ArrayList<>(call.flags.texts("tag"));
+        if (!call.flags.text("role").isEmpty()) {
+            if (!call.json()) call.ui().output("Deprecation warning: 'Role' has been replaced with 'Tags'");
+            pairs.add("role=" + call.flags.text("role"));
+        }
+        Map<String, String> tags = ClientCall.tags(pairs);
+        return call.talk("Error retrieving members: ", client -> {
+            RpcRequest request =
+                    new RpcRequest.MembersFiltered(tags, call.flags.text("status"), call.flags.text("name"));
+            List<RpcMember> members = client.ask(request, RpcBody.Members.class).members();
+            return call.formatted(json(members), text(members, call.flags.bool("detailed")));
+        });
+    }
+
+    private static String text(List<RpcMember> members, boolean detailed) {
+        List<List<String>> rows = new ArrayList<>();
+        for (RpcMember member : members) {
+            List<String> pairs = new ArrayList<>();
+            if (member.tags() != null) member.tags().forEach((key, value) -> pairs.add(key + "=" + value));
+            List<String> row =
+                    new ArrayList<>(List.of(member.name(), address(member), member.status(), String.join(",", pairs)));
+            if (detailed) {
+                row.add("Protocol Version: " + member.delegateCur());
+                row.add("Available Protocol Range: [" + member.delegateMin() + ", " + member.delegateMax() + "]");
+            }
+            rows.add(row);
+        }
+        return Columns.of(rows).strip();
+    }
+
+    private static String json(List<RpcMember> members) {
+        List<Object> list = new ArrayList<>();
+        for (RpcMember member : members) {
+            Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+            fields.put("name", member.name());
+            fields.put("addr", address(member));
+            fields.put("port", member.port());
+            fields.put("tags", member.tags() == null ? null : GoJson.sorted(member.tags()));
+            fields.put("status", member.status());
+            Map<String, Object> protocol = new LinkedHashMap<>();
+            protocol.put("max", member.delegateMax());
+            protocol.put("min", member.delegateMin());
+            protocol.put("version", member.delegateCur());
+            fields.put("protocol", protocol);
+            list.add(fields);
+        }
+        Map<String, @Nullable Object> document = new LinkedHashMap<>();
+        document.put("members", list.isEmpty() ? null : list); // an absent list is null in the real program's document
+        return GoJson.of(document);
+    }
+
+    private static String address(RpcMember member) {
+        Bytes ip = member.addr();
+        if (ip == null || ip.size() != 4 && ip.size() != 16) return ":" + member.port();
+        return Address.of(ip.array(), member.port()).toString();
+    }
+}

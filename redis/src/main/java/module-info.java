@@ -1,8 +1,0 @@
-/** The bus of Redis Cluster, spoken natively. */
-module dev.grapevine.redis {
-    requires static transitive org.jspecify;
-    requires transitive dev.grapevine.core;
-
-    exports dev.grapevine.redis;
-    exports dev.grapevine.redis.bus;
-}

@@ -1,0 +1,19 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <artifactId>grapevine-system-tests</artifactId>
+  <name>Grapevine system tests</name>
+  <description>Tests against real peers, clients and browsers, soak tests, and comparisons with papers. Not published.</description>
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.install.skip>true</maven.install.skip>
+    <it.processes>4</it.processes> <!-- these tests mostly wait for other programs -->
+  </properties>
+  <dependencies>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,314 @@
+package dev.grapevine.cli.inspect;
+
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import dev.grapevine.core.Address;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.management.JMException;
+import javax.management.MBeanServerConnection;
+import javax.management.ObjectName;
+import javax.management.remote.JMXConnector;
+import javax.management.remote.JMXConnectorFactory;
+import javax.management.remote.JMXServiceURL;
+
+/** A real Cassandra node on a loopback address, from the artifacts that Maven has. */
+final class RealCassandra implements AutoCloseable {
+    static final String CLUSTER = "gvtest";
+    static final String NET = "org.apache.cassandra.net:type=";
+    static final String DB = "org.apache.cassandra.db:type=";
+    private static final int CLIENTS = 9042;
+    private static final int ERROR = 0;
+    private static final int STARTUP = 1;
+    private static final int QUERY = 7;
+    private static final String LOGBACK = """
+        <configuration>
+          <appender name="OUT" class="ch.qos.logback.core.ConsoleAppender">
+            <encoder><pattern>%%-5level %%d{HH:mm:ss.SSS} %%logger{0} %%msg%%n%%ex{1}</pattern></encoder>
+          </appender>
+          <root level="INFO"><appender-ref ref="OUT"/></root>
+        </configuration>
+        """.replace("%%", "%");
+
+    final String address;
+    final int port;
+    final Path log;
+    private final String version;
+    private final Path folder;
+    private final int jmxPort;
+    private final List<String> yaml;
+    private Process process;
+
+    /**
+     * A node that has not started.
+     *
+     * @param folder for its data; a node started with the same folder again is the same node
+     * @param yaml further lines of its configuration
+     */
+    RealCassandra(String version, Path folder, String address, int port, String seed, String... yaml)
+            throws IOException {
+        this.version = version;
+        this.folder = Files.createDirectories(folder);
+        this.address = address;
+        this.port = port;
+        this.log = folder.resolve("log");
+        this.yaml = new ArrayList<>(List.of(
+                "cluster_name: " + CLUSTER,
+                "num_tokens: 4",
+                "partitioner: org.apache.cassandra.dht.Murmur3Partitioner",
+                "data_file_directories: [" + folder + "/data]",
+                "commitlog_directory: " + folder + "/commitlog",
+                "saved_caches_directory: " + folder + "/caches",
+                "hints_directory: " + folder + "/hints",
+                "cdc_raw_directory: " + folder + "/cdc",
+                "commitlog_sync: periodic",
+                "commitlog_sync_period: 10000ms",
+                "seed_provider: [{class_name: org.apache.cassandra.locator.SimpleSeedProvider, parameters: [{seeds: '"
+                        + seed + ":" + port + "'}]}]",
+                "listen_address: " + address,
+                "rpc_address: " + address,
+                "storage_port: " + port,
+                "endpoint_snitch: SimpleSnitch"));
+        Collections.addAll(this.yaml, yaml);
+        try (ServerSocket free = new ServerSocket(0)) {
+            jmxPort = free.getLocalPort();
+        }
+    }
+
+    /** Starts the node, with another version if given, and waits until it is in the ring. */
+    RealCassandra start(String... otherVersion) throws IOException, InterruptedException {
+        String release = otherVersion.length == 0 ? version : otherVersion[0];
+        Path jars = jars(release);
+        Files.write(folder.resolve("cassandra.yaml"), yaml);
+        Files.writeString(folder.resolve("logback.xml"), LOGBACK);
+        List<String> command = new ArrayList<>(List.of(
+                java(),
+                "-Xms350m",
+                "-Xmx700m",
+                "-Xss512k",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote", // a quarter of the time that a start takes
+                "-Dcassandra.config=file://" + folder + "/cassandra.yaml",
+                "-Dcassandra.storagedir=" + folder,
+                "-Dcassandra-foreground=yes",
+                "-Dcassandra.triggers_dir=" + Files.createDirectories(folder.resolve("triggers")),
+                "-Dcassandra.superuser_setup_delay_ms=0",
+                "-Dcassandra.skip_wait_for_gossip_to_settle=0",
+                "-Dcassandra.ring_delay_ms=6000",
+                "-Dcassandra.gossip_quarantine_delay_ms=60000",
+                "-Dcassandra.jmx.local.port=" + jmxPort,
+                "-Djdk.attach.allowAttachSelf=true",
+                "-Dlogback.configurationFile=file:" + folder + "/logback.xml"));
+        try (Stream<Path> all = Files.list(jars)) {
+            command.add("-javaagent:"
+                    + all.filter(each -> each.getFileName().toString().startsWith("jamm-"))
+                            .findFirst()
+                            .orElseThrow());
+        }
+        for (String each : List.of(
+                "java.base/jdk.internal.misc",
+                "java.base/jdk.internal.ref",
+                "java.base/sun.nio.ch",
+                "java.management.rmi/com.sun.jmx.remote.internal.rmi",
+                "java.rmi/sun.rmi.registry",
+                "java.rmi/sun.rmi.server")) command.add("--add-exports=" + each + "=ALL-UNNAMED");
+        for (String each : List.of(
+                "java.io",
+                "java.nio",
+                "sun.nio.ch",
+                "java.lang",
+                "java.lang.reflect",
+                "java.util",
+                "java.util.concurrent",
+                "java.util.concurrent.atomic",
+                "java.math",
+                "java.net",
+                "jdk.internal.ref")) command.add("--add-opens=java.base/" + each + "=ALL-UNNAMED");
+        Collections.addAll(command, "-cp", jars + "/*", "org.apache.cassandra.service.CassandraDaemon");
+        process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+        Process started = process;
+        Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly));
+        int count = ready();
+        while (ready() == count) {
+            if (!process.isAlive()) throw new IOException("Cassandra has ended:\n" + Files.readString(log));
+            Thread.sleep(100);
+        }
+        return this;
+    }
+
+    private int ready() throws IOException {
+        return Files.exists(log) ? lines("Startup complete").size() : 0;
+    }
+
+    private List<String> lines(String part) throws IOException {
+        try (Stream<String> lines = Files.lines(log)) {
+            return lines.filter(line -> line.contains(part)).toList();
+        }
+    }
+
+    /**
+     * What the node's log has of an observer, without the lines that Cassandra writes for every connection. Each time
+     * that the node is started, there is one from the observer and one to it, and two more when the node is stopped in
+     * order.
+     */
+    List<String> traces(Address observer) throws IOException {
+        List<String> traces = new ArrayList<>(lines(observer.toString()));
+        for (String usual : List.of(
+                ".*URGENT\\S+ messaging connection established, .*",
+                ".*URGENT\\S+ successfully connected, .*",
+                ".*SMALL\\S+ successfully connected, .*",
+                ".*LARGE\\S+ successfully connected, .*"))
+            for (int i = ready(); i > 0; i--)
+                traces.stream().filter(line -> line.matches(usual)).findFirst().ifPresent(traces::remove);
+        return traces;
+    }
+
+    /** Warnings and errors about a program on this computer. Others, such as those about long pauses, do not count. */
+    List<String> complaints() throws IOException {
+        return lines("/127.0.0.1:").stream()
+                .filter(line -> line.startsWith("WARN ") || line.startsWith("ERROR "))
+                .toList();
+    }
+
+    Object read(String bean, String attribute) throws IOException, JMException {
+        try (JMXConnector connector = connect()) {
+            return connector.getMBeanServerConnection().getAttribute(new ObjectName(bean), attribute);
+        }
+    }
+
+    Object call(String bean, String operation, Map<String, Object> arguments) throws IOException, JMException {
+        try (JMXConnector connector = connect()) {
+            MBeanServerConnection server = connector.getMBeanServerConnection();
+            return server.invoke(
+                    new ObjectName(bean),
+                    operation,
+                    arguments.values().toArray(),
+                    arguments.keySet().toArray(String[]::new));
+        }
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Runs a statement, by Cassandra's binary protocol for clients, version 4. */
+    void cql(String statement) throws IOException {
+        try (Socket socket = new Socket(address, CLIENTS)) {
+            DataOutputStream to = new DataOutputStream(socket.getOutputStream());
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            DataOutputStream body = new DataOutputStream(bytes);
+            body.writeShort(1);
+            body.writeUTF("CQL_VERSION");
+            body.writeUTF("3.0.0");
+            request(socket, to, STARTUP, bytes);
+            body.writeInt(statement.length());
+            body.writeBytes(statement);
+            body.writeShort(1); // consistency ONE
+            body.writeByte(0);
+            request(socket, to, QUERY, bytes);
+        }
+    }
+
+    private static void request(Socket socket, DataOutputStream to, int opcode, ByteArrayOutputStream body)
+            throws IOException {
+        to.write(new byte[] {4, 0, 0, 0, (byte) opcode});
+        to.writeInt(body.size());
+        body.writeTo(to);
+        body.reset();
+        DataInputStream from = new DataInputStream(socket.getInputStream());
+        from.skipNBytes(4);
+        int answer = from.readUnsignedByte();
+        String text = new String(from.readNBytes(from.readInt()), StandardCharsets.UTF_8);
+        if (answer == ERROR) throw new IOException(text);
+    }
+
+    @SuppressWarnings("BanJNDI") // of a process that this test has started
+    private JMXConnector connect() throws IOException {
+        return JMXConnectorFactory.connect(
+                new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + jmxPort + "/jmxrmi"));
+    }
+
+    /** Ends the node in order, as its service would. */
+    void stop() throws InterruptedException {
+        process.destroy();
+        if (!process.waitFor(30, TimeUnit.SECONDS)) kill();
+    }
+
+    void kill() throws InterruptedException {
+        process.destroyForcibly().waitFor();
+    }
+
+    @Override
+    public void close() {
+        if (process != null) process.destroyForcibly().onExit().join();
+    }
+
+    /** The jars of a version; Maven brings them at the first time. */
+    private static Path jars(String version) throws IOException, InterruptedException {
+        Path home = Path.of("target", "cassandra-" + version).toAbsolutePath();
+        Path complete = home.resolve("complete");
+        if (Files.exists(complete)) return home.resolve("lib");
+        Files.createDirectories(home);
+        Files.writeString(home.resolve("pom.xml"), """
+            <project>
+              <modelVersion>4.0.0</modelVersion>
+              <groupId>dev.grapevine</groupId><artifactId>cassandra-node</artifactId><version>1</version>
+              <dependencies>
+                <dependency><groupId>org.apache.cassandra</groupId><artifactId>cassandra-all</artifactId><version>%s</version></dependency>
+              </dependencies>
+            </project>
+            """.formatted(version));
+        Process maven = new ProcessBuilder(
+                        Path.of("..", "scripts", "maven").toString(),
+                        "-B",
+                        "-q",
+                        "-f",
+                        home.resolve("pom.xml").toString(),
+                        "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies",
+                        "-DoutputDirectory=" + home.resolve("lib"))
+                .redirectErrorStream(true)
+                .redirectOutput(home.resolve("log").toFile())
+                .start();
+        if (maven.waitFor() != 0) throw new IOException("Maven failed:\n" + Files.readString(home.resolve("log")));
+        Files.createFile(complete);
+        return home.resolve("lib");
+    }
+
+    /** Cassandra runs on Java 11 to 21, and 5.0.9 best on 17. */
+    private static String java() throws IOException {
+        Map<String, String> found = new TreeMap<>();
+        File[] homes = new File("/usr/lib/jvm").listFiles();
+        for (File home : homes == null ? new File[0] : homes) {
+            Path release = home.toPath().resolve("release");
+            if (!Files.isRegularFile(release)) continue;
+            for (String feature : Set.of("17", "21"))
+                if (Files.readString(release).contains("JAVA_VERSION=\"" + feature + "."))
+                    found.put(feature, home + "/bin/java");
+        }
+        assumeThat(found)
+                .as("no Java 17 or 21 is in /usr/lib/jvm (Debian package openjdk-17-jre-headless)")
+                .isNotEmpty();
+        return found.values().iterator().next();
+    }
+}

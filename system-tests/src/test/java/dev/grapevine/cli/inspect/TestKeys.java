@@ -1,0 +1,54 @@
+package dev.grapevine.cli.inspect;
+
+import java.nio.file.Path;
+import java.security.KeyStore;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+
+/**
+ * A key with a certificate that only trusts itself, for both sides of a connection.
+ *
+ * @param file a PKCS12 file with the key {@code a}, a second entry that makes its certificate trusted, and the password
+ *     {@code secret}
+ */
+record TestKeys(Path file, KeyStore store, SSLContext context) {
+    static final String PASSWORD = "secret";
+
+    static TestKeys in(Path folder) throws Exception {
+        Path file = folder.resolve("keys");
+        Process keytool = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "keytool")
+                                .toString(),
+                        "-genkeypair",
+                        "-alias",
+                        "a",
+                        "-dname",
+                        "CN=a",
+                        "-ext",
+                        "SAN=ip:127.0.0.1",
+                        "-keyalg",
+                        "EC",
+                        "-storetype",
+                        "PKCS12",
+                        "-keystore",
+                        file.toString(),
+                        "-storepass",
+                        PASSWORD)
+                .start();
+        if (keytool.waitFor() != 0) throw new AssertionError("keytool failed");
+        char[] password = PASSWORD.toCharArray();
+        KeyStore store = KeyStore.getInstance(file.toFile(), password);
+        store.setCertificateEntry("trusted", store.getCertificate("a"));
+        try (var to = java.nio.file.Files.newOutputStream(file)) {
+            store.store(to, password);
+        }
+        KeyManagerFactory own = KeyManagerFactory.getInstance("PKIX");
+        own.init(store, password);
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(store);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(own.getKeyManagers(), trust.getTrustManagers(), null);
+        return new TestKeys(file, store, context);
+    }
+}

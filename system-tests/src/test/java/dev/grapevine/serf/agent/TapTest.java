@@ -1,0 +1,69 @@
+package dev.grapevine.serf.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.cli.Main;
+import dev.grapevine.cli.inspect.RunningTap;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** {@code grapevine tap serf} sees what the agents believe, and they do not see it. */
+@Tag("serf")
+@Timeout(300)
+class TapTest {
+    private static final String KEY = "AAECAwQFBgcICQoLDA0ODw==";
+
+    @AutoClose
+    private final SerfLab lab = new SerfLab();
+
+    @ParameterizedTest
+    @EnumSource(SerfProcess.Kind.class)
+    void looksIntoAnEncryptedCluster(SerfProcess.Kind kind, @TempDir Path folder) throws Exception {
+        SerfProcess first = lab.start(kind, "first", "-encrypt=" + KEY, "-tag=role=web", "-profile=local");
+        SerfProcess second = lab.start(kind, "second", "-encrypt=" + KEY, "-join=" + lab.ip(1), "-profile=local");
+        first.awaitStatus("second", "alive", Duration.ofSeconds(60));
+        Path key = Files.writeString(folder.resolve("key"), KEY);
+        assertThat(tap(lab.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
+
+        try (RunningTap tap = new RunningTap("serf", lab.ip(1), "--key-file", key.toString())) {
+            // A ping that a busy computer answers late is repeated after half a minute.
+            while (tap.await("/v1/members", "second").contains("\"rttMillis\":null")) Thread.sleep(100);
+            JsonNode members = JsonMapper.shared().readTree(tap.await("/v1/members", "second"));
+            assertThat(members.findValues("rttMillis"))
+                    .extracting(each -> each.asDouble() > 0)
+                    .containsExactly(false, true);
+            second.close();
+            first.awaitStatus("second", "failed", Duration.ofSeconds(120));
+            tap.await("/v1/why/second", "failed: " + lab.ip(1) + ":7946 lists it as failed");
+        }
+        assertThat(tap(lab.ip(1), key)).contains("1 failed", "Who believes what of whom");
+        assertThat(first.members()).as("the tap is no member").hasSize(2);
+    }
+
+    private static String tap(String address, Path key) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int code = Main.run(
+                new PrintWriter(out),
+                new PrintWriter(err),
+                "tap",
+                "serf",
+                address,
+                "--once",
+                "--key-file",
+                key.toString());
+        assertThat(code).as(err.toString()).isZero();
+        return out.toString();
+    }
+}

@@ -1,0 +1,78 @@
+package dev.grapevine.system.kubernetes;
+
+import static org.assertj.core.api.Assertions.fail;
+
+import dev.grapevine.system.kubernetes.Platform.Pod;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The pods of a headless service find each other whatever the platform does to them, and meet nobody else. */
+@Timeout(300)
+class HeadlessServiceTest {
+    private static final String KEY = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
+
+    @Test
+    void podsFindEachOther() throws Exception {
+        // Both have the same key: only the name keeps the clusters apart.
+        try (Platform platform = new Platform(Map.of("orders", KEY, "billing", KEY))) {
+            step("scale from 0 to 8");
+            for (int host = 1; host <= 8; host++) platform.start("orders", host);
+            awaitAllKnowAll(platform, "orders");
+
+            step("rolling update: a new pod at a new address, then an old one ends");
+            List<Pod> old = platform.pods("orders");
+            for (int i = 0; i < 8; i++) {
+                platform.start("orders", 11 + i);
+                platform.stop(old.get(i));
+            }
+            awaitAllKnowAll(platform, "orders");
+
+            step("another service gets the addresses of the old pods");
+            for (int host = 1; host <= 3; host++) platform.start("billing", host);
+            awaitAllKnowAll(platform, "billing");
+
+            step("three pods are drained from their machine at once and start elsewhere");
+            for (Pod drained : platform.pods("orders").subList(0, 3)) platform.stop(drained);
+            for (int host = 21; host <= 23; host++) platform.start("orders", host);
+            awaitAllKnowAll(platform, "orders");
+
+            step("a network policy cuts the service in two, and is withdrawn");
+            List<Integer> hosts =
+                    platform.pods("orders").stream().map(pod -> pod.host).toList();
+            platform.network.cut(hosts.subList(0, 4), hosts.subList(4, 8));
+            await(platform, "orders", pod -> pod.members().size() == 4);
+            platform.network.heal(hosts.subList(0, 4), hosts.subList(4, 8));
+            awaitAllKnowAll(platform, "orders");
+            awaitAllKnowAll(platform, "billing");
+        }
+    }
+
+    private static void step(String what) {
+        System.out.println("-- " + what);
+    }
+
+    private static void awaitAllKnowAll(Platform platform, String service) throws InterruptedException {
+        Set<String> all = platform.pods(service).stream().map(pod -> pod.name).collect(Collectors.toSet());
+        await(platform, service, pod -> pod.members().equals(all));
+    }
+
+    private static void await(Platform platform, String service, Predicate<Pod> wanted) throws InterruptedException {
+        long start = System.nanoTime();
+        List<Pod> waiting = new ArrayList<>(platform.pods(service));
+        while (true) {
+            waiting.removeIf(wanted);
+            if (waiting.isEmpty()) break;
+            if (System.nanoTime() - start > Duration.ofSeconds(60).toNanos())
+                fail("after a minute these pods are not as they should be: " + waiting);
+            Thread.sleep(20);
+        }
+        System.out.println("   after " + (System.nanoTime() - start) / 1_000_000 + " ms");
+    }
+}
