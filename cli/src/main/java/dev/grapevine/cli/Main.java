@@ -2,8 +2,8 @@ package dev.grapevine.cli;
 
 import dev.grapevine.cli.agent.AgentCommand;
 import dev.grapevine.cli.demo.DemoCommand;
+import dev.grapevine.cli.inspect.InspectCommand;
 import dev.grapevine.cli.inspect.MembersCommand;
-import dev.grapevine.cli.inspect.TapCommand;
 import dev.grapevine.cli.inspect.TopCommand;
 import dev.grapevine.cli.inspect.WatchCommand;
 import dev.grapevine.cli.inspect.WhyCommand;
@@ -65,7 +65,7 @@ public final class Main {
         COMMANDS.put("why", WhyCommand::new);
         COMMANDS.put("top", TopCommand::new);
         COMMANDS.put("watch", WatchCommand::new);
-        COMMANDS.put("tap", TapCommand::new);
+        COMMANDS.put("inspect", InspectCommand::new);
         COMMANDS.put("keygen", KeygenCommand::new);
         COMMANDS.put(SerfCommands.NAME, SerfCommands::new);
         COMMANDS.put("demo", DemoCommand::new);

@@ -47,15 +47,15 @@ class MainTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
-        "tap serf --version, 0, on Java",
+        "inspect serf --version, 0, on Java",
         "agent --version, 0, on Java",
         "tap --help, 0, Examples:",
         "members --help, 0, 127.0.0.1:7946",
-        "tap serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",
-        "tap serf 127.0.0.1:1 --every 0s, 2, at least 1ms",
-        "tap serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
-        "tap redis, 2, name one node",
-        "tap bitcoin 127.0.0.1 --at 127.0.0.2, 2, name one node",
+        "inspect serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",
+        "inspect serf 127.0.0.1:1 --every 0s, 2, at least 1ms",
+        "inspect serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
+        "inspect redis, 2, name one node",
+        "inspect bitcoin 127.0.0.1 --at 127.0.0.2, 2, name one node",
         "sim trace plan --nodes 10 --until 1500ms, 0, n0",
         "sim hunt swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
         "replay none --until 2s, 2, none does not exist",

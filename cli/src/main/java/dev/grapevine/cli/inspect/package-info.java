@@ -1,4 +1,4 @@
-/** {@code grapevine tap}: looks into clusters of other systems, in their own language, without being a member. */
+/** {@code grapevine inspect}: looks into clusters of other systems, in their own language, without being a member. */
 @NullMarked
 package dev.grapevine.cli.inspect;
 

@@ -39,7 +39,7 @@ class CassandraTapTest {
     static Ended run(String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = new CommandLine(new TapCommand())
+        int code = new CommandLine(new InspectCommand())
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(arguments);

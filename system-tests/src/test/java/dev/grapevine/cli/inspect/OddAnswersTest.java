@@ -65,7 +65,13 @@ class OddAnswersTest {
         try (ServerSocket node = port()) {
             answer(node, "\u001b]0;title\u0007");
             StringWriter err = new StringWriter();
-            Main.run(new PrintWriter(Writer.nullWriter()), new PrintWriter(err), "tap", "redis", name(node), "--once");
+            Main.run(
+                    new PrintWriter(Writer.nullWriter()),
+                    new PrintWriter(err),
+                    "inspect",
+                    "redis",
+                    name(node),
+                    "--once");
             assertThat(err.toString()).contains("?]0;title?");
         }
     }

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** {@code grapevine tap ... --http} on a thread of its own. */
+/** {@code grapevine inspect ... --http} on a thread of its own. */
 public final class RunningTap implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
     private final Thread thread;
     final String address;
 
     public RunningTap(String... words) throws InterruptedException {
-        List<String> line = new ArrayList<>(List.of("tap"));
+        List<String> line = new ArrayList<>(List.of("inspect"));
         line.addAll(List.of(words));
         line.addAll(List.of("--http", "127.0.0.1:0", "--every", "200ms", "--json"));
         StringWriter err = new StringWriter();

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** {@code grapevine tap serf} sees what the agents believe, and they do not see it. */
+/** {@code grapevine inspect serf} sees what the agents believe, and they do not see it. */
 @Tag("serf")
 @Timeout(300)
 class TapTest {
@@ -57,7 +57,7 @@ class TapTest {
         int code = Main.run(
                 new PrintWriter(out),
                 new PrintWriter(err),
-                "tap",
+                "inspect",
                 "serf",
                 address,
                 "--once",

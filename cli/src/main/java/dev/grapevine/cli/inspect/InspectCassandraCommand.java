@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine tap cassandra}. */
+/** {@code grapevine inspect cassandra}. */
 @Command(
         name = "cassandra",
         description = {
@@ -25,11 +25,11 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
+            "  ./grapevine inspect cassandra 10.0.0.5 --cluster 'Test Cluster'",
+            "  ./grapevine inspect cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
+            "  ./grapevine inspect cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
-public final class CassandraTapCommand implements Callable<Integer> {
+public final class InspectCassandraCommand implements Callable<Integer> {
     private static final int PORT = 7000;
 
     @Parameters(

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine tap bitcoin}. */
+/** {@code grapevine inspect bitcoin}. */
 @Command(
         name = "bitcoin",
         description = {
@@ -21,15 +21,15 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # News as it arrives, until Ctrl-C",
-            "  ./grapevine tap bitcoin 10.0.0.5",
+            "  ./grapevine inspect bitcoin 10.0.0.5",
             "  # Visit every node that others name, five a second",
-            "  ./grapevine tap bitcoin 10.0.0.5 --map",
+            "  ./grapevine inspect bitcoin 10.0.0.5 --map",
             "  # In a browser",
-            "  ./grapevine tap bitcoin 10.0.0.5 --http 127.0.0.1:8501",
+            "  ./grapevine inspect bitcoin 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine tap bitcoin 127.0.0.1 --network regtest --once --json"
+            "  ./grapevine inspect bitcoin 127.0.0.1 --network regtest --once --json"
         })
-public final class BitcoinTapCommand implements Callable<Integer> {
+public final class InspectBitcoinCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",

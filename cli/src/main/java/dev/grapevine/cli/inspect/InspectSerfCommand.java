@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine tap serf}. */
+/** {@code grapevine inspect serf}. */
 @Command(
         name = "serf",
         description =
@@ -26,13 +26,13 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine tap serf 10.0.0.5",
+            "  ./grapevine inspect serf 10.0.0.5",
             "  # The same in a browser, with round trips",
-            "  ./grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  ./grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine tap serf 10.0.0.5 --once --json | jq .views"
+            "  ./grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
-public final class SerfTapCommand implements Callable<Integer> {
+public final class InspectSerfCommand implements Callable<Integer> {
     private static final int PORT = 7946;
 
     @Parameters(

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 
-/** {@code grapevine tap redis}. */
+/** {@code grapevine inspect redis}. */
 @Command(
         name = "redis",
         description = {
@@ -23,15 +23,15 @@ import redis.clients.jedis.HostAndPort;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine tap redis 10.0.0.5",
+            "  ./grapevine inspect redis 10.0.0.5",
             "  # The same from inside, with events as they happen",
-            "  ./grapevine tap redis 10.0.0.5 --join",
+            "  ./grapevine inspect redis 10.0.0.5 --join",
             "  # In a browser",
-            "  ./grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
+            "  ./grapevine inspect redis 10.0.0.5 --join --http 127.0.0.1:8501",
             "  # For a program",
-            "  REDISCLI_AUTH=secret ./grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
+            "  REDISCLI_AUTH=secret ./grapevine inspect redis 10.0.0.5 --user admin --tls --once --json"
         })
-public final class RedisTapCommand implements Callable<Integer> {
+public final class InspectRedisCommand implements Callable<Integer> {
     private static final int PORT = 6379;
     private static final int TIMEOUT_MILLIS = 5_000;
     private static final int MOST_PORT = 55_535; // the port for the other nodes is 10,000 higher
