@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-serf</artifactId>
   <name>Grapevine Serf interop</name>
-  <description>Serf and memberlist spoken natively.</description>
+  <description>An implementation of the Serf and memberlist protocols: wire format, state machine and SerfNode.</description>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

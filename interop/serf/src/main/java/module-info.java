@@ -1,4 +1,4 @@
-/** Serf and memberlist spoken natively: wire, machine, no sockets. */
+/** The Serf and memberlist protocols: wire format, state machine, and {@code SerfNode} on real sockets. */
 module dev.grapevine.serf {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;

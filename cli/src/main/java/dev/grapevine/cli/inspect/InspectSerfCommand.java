@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.serf.memberlist.Keyring;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -56,7 +56,7 @@ public final class InspectSerfCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         SerfTap tap =
-                output.checked(() -> new SerfTap(new Wire(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
+                output.checked(() -> new SerfTap(new WireSettings(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
         InetSocketAddress address = looks.first(output, at, PORT);
         return looks.show(output, new Differences(() -> tap.look(address)));
     }

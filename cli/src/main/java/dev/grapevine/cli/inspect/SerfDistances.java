@@ -1,10 +1,10 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.Place;
+import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.io.IOException;
@@ -78,11 +78,11 @@ final class SerfDistances {
         try (DatagramSocket socket = new DatagramSocket()) {
             for (String name : names) {
                 long number = Integer.toUnsignedLong(random.nextInt());
-                MsgPackWriter ping = new MsgPackWriter(Dialect.GOSSIP);
+                MsgPackWriter ping = new MsgPackWriter(Encoding.GOSSIP);
                 Message.write(new Message.Ping(number, name, null, 0, ""), ping);
                 if (ping.size() > MOST_BYTES / 2) continue; // no real member has such a name
                 ByteBuffer sealed = ByteBuffer.wrap(bytes);
-                codec.seal(ping.view(), false, sealed);
+                codec.encode(ping.view(), false, sealed);
                 try {
                     socket.send(new DatagramPacket(bytes, sealed.position(), addresses.get(name)));
                     open.put(number, name);
@@ -107,14 +107,14 @@ final class SerfDistances {
     private void read(ByteBuffer packet, Map<Long, String> open) {
         List<Message> messages = new ArrayList<>();
         try {
-            codec.open(packet, messages);
+            codec.decode(packet, messages);
         } catch (MalformedMessageException useless) {
             return;
         }
         for (Message each : messages) {
             if (!(each instanceof Message.Ack ack)) continue;
             String name = open.remove(ack.seqNo());
-            Coordinate coordinate = Place.read(ack.payload());
+            Coordinate coordinate = WireCoordinate.read(ack.payload());
             if (name != null && coordinate != null) coordinates.put(name, coordinate);
         }
     }

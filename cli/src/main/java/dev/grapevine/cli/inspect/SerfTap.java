@@ -3,18 +3,18 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.agent.http.Happened;
 import dev.grapevine.agent.http.View;
 import dev.grapevine.cli.inspect.ClusterView.Seen;
-import dev.grapevine.serf.Meta;
+import dev.grapevine.serf.TagCodec;
 import dev.grapevine.serf.PushPullState;
 import dev.grapevine.serf.SerfMessage;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.StreamDecoder.Outcome;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -47,20 +47,20 @@ final class SerfTap {
     private static final int MOST_ASKED = 50; // at a time, of a large cluster
     private static final String[] STATUS = {"alive", "suspect", "failed", "left"};
 
-    private final Wire wire;
+    private final WireSettings wire;
     private final Keyring keys;
     private final @Nullable SerfDistances distances;
 
     /** @param measures whether to ask for the coordinates of members, which give their round trips */
-    SerfTap(Wire wire, Keyring keys, boolean measures) {
+    SerfTap(WireSettings wire, Keyring keys, boolean measures) {
         this.wire = wire;
         this.keys = keys;
         this.distances = measures ? new SerfDistances(new PacketCodec(wire, sealer())) : null;
     }
 
     /** A sealer serves one thread, and members are asked at the same time. */
-    private Sealer sealer() {
-        return new Sealer(keys, new SecureRandom());
+    private Encryptor sealer() {
+        return new Encryptor(keys, new SecureRandom());
     }
 
     /**
@@ -83,7 +83,7 @@ final class SerfTap {
                     each.name(),
                     text(address(each)),
                     status(each, left),
-                    new TreeMap<>(Meta.decode(each.meta())),
+                    new TreeMap<>(TagCodec.decode(each.meta())),
                     millis.get(each.name())));
         members.sort(Comparator.comparing(Seen::name));
         List<PushPullState.Slot> recent = new ArrayList<>(serf(state).events());
@@ -91,14 +91,14 @@ final class SerfTap {
         recent.sort(Comparator.comparing(PushPullState.Slot::lTime));
         List<Happened> events = new ArrayList<>();
         for (PushPullState.Slot slot : recent)
-            for (PushPullState.Recorded event : slot.events()) events.add(happened(slot.lTime(), event));
+            for (PushPullState.BufferedEvent event : slot.events()) events.add(happened(slot.lTime(), event));
         return new ClusterView("Serf", text(first), members, views(alive, nodes), List.of(), events);
     }
 
-    private static Happened happened(long logicalTime, PushPullState.Recorded event) {
+    private static Happened happened(long logicalTime, PushPullState.BufferedEvent event) {
         Bytes payload = event.payload();
         return Happened.userEvent(
-                "", event.name(), payload == null ? "" : payload.text(), "logical time " + logicalTime);
+                "", event.name(), payload == null ? "" : payload.asString(), "logical time " + logicalTime);
     }
 
     private List<View> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
@@ -162,7 +162,7 @@ final class SerfTap {
             socket.connect(address, TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             StreamCodec codec = new StreamCodec(wire, sealer());
-            Bytes question = codec.seal(new PushPull(false, List.of(), Bytes.EMPTY), true);
+            Bytes question = codec.encode(new PushPull(false, List.of(), Bytes.EMPTY), true);
             socket.getOutputStream().write(question.array());
             StreamDecoder decoder = new StreamDecoder(codec, true);
             byte[] piece = new byte[1 << 16];
@@ -177,7 +177,7 @@ final class SerfTap {
                         return state;
                     }
                     case Outcome.Complete(var other) -> throw new IOException(member + " answers with " + other);
-                    case Outcome.Useless(String reason, String reply) ->
+                    case Outcome.Invalid(String reason, String reply) ->
                         throw new IOException(
                                 member + " cannot be understood (" + reason + "): see --key-file and --label");
                     case Outcome.More more -> {}

@@ -6,7 +6,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.serf.SerfCommand;
-import dev.grapevine.serf.SerfDialect;
+import dev.grapevine.serf.MembershipEventAdapter;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfSettings;
@@ -51,7 +51,7 @@ public final class SerfProtocol implements Protocol {
 
     @Override
     public Translator translator(String node) {
-        SerfDialect dialect = new SerfDialect(node);
+        MembershipEventAdapter dialect = new MembershipEventAdapter(node);
         return new Translator() {
             @Override
             public void translate(Event event, long atNanos, Consumer<? super MembershipEvent> listener) {

@@ -11,31 +11,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages to gossip, each a limited number of times. The least sent go first, and of those the longest. Source:
- * hashicorp/memberlist, queue.go.
+ * A transmit-limited queue of messages to gossip. Messages with the fewest transmissions go first, and among those the
+ * largest. Source: hashicorp/memberlist, queue.go.
  */
 final class BroadcastQueue {
-    private static final class Item {
+    private static final class Broadcast {
         final long id;
         final Bytes message;
         final int size;
         final @Nullable String name;
 
         @Nullable
-        Runnable finished; // null once it has run
+        Runnable onFinished; // null once it has run
 
         int transmits;
 
-        Item(long id, Bytes message, @Nullable String name, @Nullable Runnable finished) {
+        Broadcast(long id, Bytes message, @Nullable String name, @Nullable Runnable onFinished) {
             this.id = id;
             this.message = message;
             this.size = message.size();
             this.name = name;
-            this.finished = finished;
+            this.onFinished = onFinished;
         }
 
-        /** A search key. It sorts before all messages that were sent as often and are {@code size} long. */
-        Item(int transmits, int size) {
+        /** Creates a search key that sorts before all messages with the same transmit count and size. */
+        Broadcast(int transmits, int size) {
             this.id = Long.MAX_VALUE;
             this.message = Bytes.EMPTY;
             this.size = size;
@@ -44,153 +44,155 @@ final class BroadcastQueue {
         }
 
         void finish() {
-            Runnable run = finished;
-            finished = null;
-            if (run != null) run.run();
+            Runnable callback = onFinished;
+            onFinished = null;
+            if (callback != null) callback.run();
         }
     }
 
-    private final TreeSet<Item> items = new TreeSet<>(BroadcastQueue::compare);
-    private final Map<String, Item> named = new LinkedHashMap<>();
+    private final TreeSet<Broadcast> broadcasts = new TreeSet<>(BroadcastQueue::compare);
+    private final Map<String, Broadcast> byName = new LinkedHashMap<>();
     private final int retransmitMult;
     private long nextId;
 
-    /** An empty queue; each message is sent {@code retransmitMult} times ceil(log10(n + 1)). */
+    /** Creates an empty queue with a retransmit limit of {@code retransmitMult * ceil(log10(n + 1))}. */
     BroadcastQueue(int retransmitMult) {
         this.retransmitMult = retransmitMult;
     }
 
-    private static int compare(Item a, Item b) {
+    private static int compare(Broadcast a, Broadcast b) {
         if (a.transmits != b.transmits) return Integer.compare(a.transmits, b.transmits);
         if (a.size != b.size) return Integer.compare(b.size, a.size);
         return Long.compare(b.id, a.id);
     }
 
-    /** How many messages have ever been queued. */
-    long added() {
+    /** Returns the total number of messages ever queued. */
+    long totalQueued() {
         return nextId;
     }
 
-    /** How often each message is sent in a cluster of {@code n} nodes before it counts as sent, as in the reference. */
+    /**
+     * Returns memberlist's retransmit limit for {@code n} nodes: the transmissions after which a message counts as
+     * sent.
+     */
     int limit(int n) {
         return retransmitMult * (int) Math.ceil(Math.log10(n + 1.0));
     }
 
     /**
-     * How often a message is sent at most. With eight copies from each of twenty nodes, one message in a thousand
-     * misses a node, which then gets it with a full exchange half a minute later. So below a hundred nodes more copies
-     * follow: up to one for each other node, or three times the multiplier.
+     * Returns the maximum number of transmissions. With eight copies from each of twenty nodes, one message in a
+     * thousand misses a node and is only repaired by a push/pull half a minute later. Clusters below a hundred nodes
+     * therefore send extra copies: up to one per peer, capped at three times the multiplier.
      */
-    private int most(int n) {
+    private int maxTransmits(int n) {
         return Math.max(limit(n), Math.min(n - 1, 3 * retransmitMult));
     }
 
-    /**
-     * Whether a message waits that was sent less than half as often as its limit, so that most nodes do not have it
-     * yet.
-     */
-    boolean isPressing(int n) {
-        return !items.isEmpty() && items.first().transmits < limit(n) / 2;
+    /** Returns whether a message has used less than half its retransmit limit, so that most nodes still lack it. */
+    boolean hasUrgent(int n) {
+        return !broadcasts.isEmpty() && broadcasts.first().transmits < limit(n) / 2;
     }
 
-    /** How many messages wait. */
     int size() {
-        return items.size();
+        return broadcasts.size();
     }
 
     /**
      * Queues a message.
      *
-     * @param name the subject; the message replaces a queued one of the same name. Null replaces none
-     * @param finished called when the message has been sent {@link #limit} times, or was replaced or pruned
+     * @param name the node the message is about; it invalidates a queued message with the same name. May be null
+     * @param onFinished called once the message has been sent {@link #limit} times, invalidated or pruned
      */
-    void add(Bytes message, @Nullable String name, @Nullable Runnable finished) {
-        Item item = new Item(nextId++, message, name, finished);
+    void add(Bytes message, @Nullable String name, @Nullable Runnable onFinished) {
+        Broadcast broadcast = new Broadcast(nextId++, message, name, onFinished);
         if (name != null) {
-            Item replaced = named.put(name, item);
+            Broadcast replaced = byName.put(name, broadcast);
             if (replaced != null) {
-                items.remove(replaced);
+                broadcasts.remove(replaced);
                 replaced.finish();
             }
         }
-        items.add(item);
+        broadcasts.add(broadcast);
     }
 
     /**
-     * Takes messages for one packet.
+     * Takes the messages for one packet.
      *
-     * @param n nodes in the cluster, for the limit
-     * @param skipped leaves out so many of the first messages that were ever {@linkplain #added queued}
-     * @param overheadBytes what each message costs in addition to its length
-     * @param budgetBytes what may be used
+     * @param n the cluster size, for the retransmit limit
+     * @param skipped excludes the first {@code skipped} messages ever {@linkplain #totalQueued queued}
+     * @param overheadBytes framing overhead per message
+     * @param budgetBytes space available in the packet
      * @param into receives the messages
-     * @return what has been used, bytes
+     * @return the bytes used
      */
     int take(int n, long skipped, int overheadBytes, int budgetBytes, List<Bytes> into) {
-        return take(n, item -> item.id >= skipped, overheadBytes, budgetBytes, into);
+        return take(n, broadcast -> broadcast.id >= skipped, overheadBytes, budgetBytes, into);
     }
 
-    /** As above, for {@code reader}, which needs no message that it is alive itself; null for any reader. */
-    int take(int n, @Nullable String reader, int overheadBytes, int budgetBytes, List<Bytes> into) {
+    /** Takes the messages for one packet to {@code recipient} (null if unknown), leaving out its own alive message. */
+    int take(int n, @Nullable String recipient, int overheadBytes, int budgetBytes, List<Bytes> into) {
         return take(
                 n,
-                item -> reader == null || !reader.equals(item.name) || item.message.at(0) != Message.ALIVE,
+                broadcast -> recipient == null || !recipient.equals(broadcast.name) || broadcast.message.at(0) != Message.ALIVE,
                 overheadBytes,
                 budgetBytes,
                 into);
     }
 
-    private int take(int n, Predicate<Item> wanted, int overheadBytes, int budgetBytes, List<Bytes> into) {
-        List<Item> taken = new ArrayList<>();
-        int used = choose(wanted, overheadBytes, budgetBytes, taken);
+    private int take(int n, Predicate<Broadcast> filter, int overheadBytes, int budgetBytes, List<Bytes> into) {
+        List<Broadcast> taken = new ArrayList<>();
+        int used = select(filter, overheadBytes, budgetBytes, taken);
         if (taken.isEmpty()) return 0;
         int limit = limit(n);
-        int most = most(n);
-        items.removeAll(taken);
-        for (Item item : taken) {
-            into.add(item.message);
-            item.transmits++;
-            if (item.transmits >= limit) item.finish();
-            if (item.name != null && named.get(item.name) != item) continue; // a newer message replaced it
-            if (item.transmits < most) items.add(item);
-            else drop(item);
+        int maxTransmits = maxTransmits(n);
+        broadcasts.removeAll(taken);
+        for (Broadcast broadcast : taken) {
+            into.add(broadcast.message);
+            broadcast.transmits++;
+            if (broadcast.transmits >= limit) broadcast.finish();
+            if (broadcast.name != null && byName.get(broadcast.name) != broadcast) continue; // a newer message replaced it
+            if (broadcast.transmits < maxTransmits) broadcasts.add(broadcast);
+            else drop(broadcast);
         }
         return used;
     }
 
-    /** As {@link #take}, for a receiver that may be dead: the copies do not count as sent. */
-    int repeat(int overheadBytes, int budgetBytes, List<Bytes> into) {
-        List<Item> chosen = new ArrayList<>();
-        int used = choose(item -> true, overheadBytes, budgetBytes, chosen);
-        for (Item item : chosen) into.add(item.message);
+    /** Like {@link #take}, but does not count the transmissions. Used for recipients that may be dead. */
+    int peek(int overheadBytes, int budgetBytes, List<Bytes> into) {
+        List<Broadcast> selected = new ArrayList<>();
+        int used = select(broadcast -> true, overheadBytes, budgetBytes, selected);
+        for (Broadcast broadcast : selected) into.add(broadcast.message);
         return used;
     }
 
-    private int choose(Predicate<Item> wanted, int overheadBytes, int budgetBytes, List<Item> chosen) {
+    private int select(Predicate<Broadcast> filter, int overheadBytes, int budgetBytes, List<Broadcast> selected) {
         int used = 0;
-        Item item = items.isEmpty() ? null : items.first();
-        while (item != null) {
-            int room = budgetBytes - used - overheadBytes;
-            if (room <= 0) break;
-            if (item.size > room) {
-                // A shorter one may still fit: jumps to the longest that does, past perhaps thousands.
-                item = items.ceiling(new Item(item.transmits, room));
+        Broadcast broadcast = broadcasts.isEmpty() ? null : broadcasts.first();
+        while (broadcast != null) {
+            int remaining = budgetBytes - used - overheadBytes;
+            if (remaining <= 0) break;
+            if (broadcast.size > remaining) {
+                // A smaller message may still fit: seek to the largest one that does instead of scanning thousands.
+                broadcast = broadcasts.ceiling(new Broadcast(broadcast.transmits, remaining));
                 continue;
             }
-            if (wanted.test(item)) {
-                used += overheadBytes + item.size;
-                chosen.add(item);
+            if (filter.test(broadcast)) {
+                used += overheadBytes + broadcast.size;
+                selected.add(broadcast);
             }
-            item = items.higher(item);
+            broadcast = broadcasts.higher(broadcast);
         }
         return used;
     }
 
-    /** Drops the most sent and shortest messages down to {@code max}; returns how many. */
+    /**
+     * Shrinks the queue to {@code max}, dropping the most transmitted and smallest messages; returns the number
+     * dropped.
+     */
     int prune(int max) {
         int dropped = 0;
-        while (items.size() > max) {
-            Item last = items.pollLast();
+        while (broadcasts.size() > max) {
+            Broadcast last = broadcasts.pollLast();
             if (last == null) break;
             drop(last);
             dropped++;
@@ -198,8 +200,8 @@ final class BroadcastQueue {
         return dropped;
     }
 
-    private void drop(Item item) {
-        if (item.name != null) named.remove(item.name, item);
-        item.finish();
+    private void drop(Broadcast broadcast) {
+        if (broadcast.name != null) byName.remove(broadcast.name, broadcast);
+        broadcast.finish();
     }
 }

@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gathers member events and user events before they are published. Source: hashicorp/serf, serf/coalesce.go,
+ * Coalesces member events and user events before they are published. Source: hashicorp/serf, serf/coalesce.go,
  * coalesce_member.go, coalesce_user.go.
  */
 final class Coalescer {
-    private record Held(SerfEvent.Change change, SerfEvent.Changed changed) {}
+    private record Pending(SerfEvent.MemberEventType change, SerfEvent.MemberChange changed) {}
 
     private final SerfContext context;
-    private final Map<String, Held> members = new LinkedHashMap<>();
-    private final Map<String, SerfEvent.Change> delivered = new LinkedHashMap<>();
-    private final Map<String, List<SerfEvent.UserEventReceived>> users = new LinkedHashMap<>();
+    private final Map<String, Pending> members = new LinkedHashMap<>();
+    private final Map<String, SerfEvent.MemberEventType> delivered = new LinkedHashMap<>();
+    private final Map<String, List<SerfEvent.UserEventReceived>> userEventsByName = new LinkedHashMap<>();
     private long memberQuantumNanos;
     private long userQuantumNanos;
 
@@ -24,7 +24,7 @@ final class Coalescer {
         this.context = context;
     }
 
-    void member(SerfEvent.Change change, SerfEvent.Changed changed) {
+    void onMemberEvent(SerfEvent.MemberEventType change, SerfEvent.MemberChange changed) {
         SerfSettings settings = context.settings;
         if (settings.coalesceNanos == 0) {
             context.publish(new SerfEvent.MembersChanged(change, List.of(changed)));
@@ -32,45 +32,45 @@ final class Coalescer {
         }
         if (members.isEmpty()) memberQuantumNanos = context.now() + settings.coalesceNanos;
         members.remove(changed.member().name());
-        members.put(changed.member().name(), new Held(change, changed));
-        long quiet = context.now() + settings.quiescentNanos;
-        context.timers.set(Timer.Only.FLUSH_MEMBERS, Math.min(memberQuantumNanos, quiet));
+        members.put(changed.member().name(), new Pending(change, changed));
+        long quiescentDeadline = context.now() + settings.quiescentNanos;
+        context.timers.set(Timer.Singleton.FLUSH_MEMBERS, Math.min(memberQuantumNanos, quiescentDeadline));
     }
 
-    void user(SerfEvent.UserEventReceived event) {
+    void onUserEvent(SerfEvent.UserEventReceived event) {
         SerfSettings settings = context.settings;
         if (settings.coalesceNanos == 0 || !event.coalesce()) {
             context.publish(event);
             return;
         }
-        if (users.isEmpty()) userQuantumNanos = context.now() + settings.coalesceNanos;
-        List<SerfEvent.UserEventReceived> held = users.computeIfAbsent(event.name(), name -> new ArrayList<>());
-        if (!held.isEmpty() && held.get(0).lTime() < event.lTime()) held.clear();
-        if (held.isEmpty() || held.get(0).lTime() == event.lTime()) held.add(event);
-        long quiet = context.now() + settings.quiescentNanos;
-        context.timers.set(Timer.Only.FLUSH_USER_EVENTS, Math.min(userQuantumNanos, quiet));
+        if (userEventsByName.isEmpty()) userQuantumNanos = context.now() + settings.coalesceNanos;
+        List<SerfEvent.UserEventReceived> pending = userEventsByName.computeIfAbsent(event.name(), name -> new ArrayList<>());
+        if (!pending.isEmpty() && pending.get(0).lTime() < event.lTime()) pending.clear();
+        if (pending.isEmpty() || pending.get(0).lTime() == event.lTime()) pending.add(event);
+        long quiescentDeadline = context.now() + settings.quiescentNanos;
+        context.timers.set(Timer.Singleton.FLUSH_USER_EVENTS, Math.min(userQuantumNanos, quiescentDeadline));
     }
 
     void flush(boolean userEvents) {
         if (userEvents) {
-            for (List<SerfEvent.UserEventReceived> held : users.values()) held.forEach(context::publish);
-            users.clear();
+            for (List<SerfEvent.UserEventReceived> pending : userEventsByName.values()) pending.forEach(context::publish);
+            userEventsByName.clear();
             return;
         }
-        EnumMap<SerfEvent.Change, List<SerfEvent.Changed>> byChange = new EnumMap<>(SerfEvent.Change.class);
-        for (Held held : members.values()) {
-            String name = held.changed.member().name();
-            boolean repeated = held.change == delivered.get(name) && held.change != SerfEvent.Change.UPDATE;
+        EnumMap<SerfEvent.MemberEventType, List<SerfEvent.MemberChange>> byChange = new EnumMap<>(SerfEvent.MemberEventType.class);
+        for (Pending pending : members.values()) {
+            String name = pending.changed.member().name();
+            boolean repeated = pending.change == delivered.get(name) && pending.change != SerfEvent.MemberEventType.UPDATE;
             if (repeated) continue;
-            if (held.change == SerfEvent.Change.REAP) delivered.remove(name);
-            else delivered.put(name, held.change);
-            byChange.computeIfAbsent(held.change, change -> new ArrayList<>()).add(held.changed);
+            if (pending.change == SerfEvent.MemberEventType.REAP) delivered.remove(name);
+            else delivered.put(name, pending.change);
+            byChange.computeIfAbsent(pending.change, change -> new ArrayList<>()).add(pending.changed);
         }
         members.clear();
         byChange.forEach((change, list) -> context.publish(new SerfEvent.MembersChanged(change, List.copyOf(list))));
     }
 
-    /** Publishes whatever is held; nothing follows. */
+    /** Publishes all pending events at shutdown. */
     void flushAll() {
         flush(false);
         flush(true);

@@ -8,14 +8,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what was received at each of the last 512 Lamport times, so that nothing is handled twice. Source:
- * hashicorp/serf, serf/serf.go, handleUserEvent and handleQuery.
+ * Deduplicates messages over the last 512 Lamport times. Source: hashicorp/serf, serf/serf.go, handleUserEvent and
+ * handleQuery.
  *
- * @param <T> what is compared, with value equality
+ * @param <T> the identity of a message, with value equality
  */
 final class EventWindow<T> {
     static final int SLOTS = 512;
-    /** Limit for one Lamport time. Only a flood brings more. */
+    /** Limit per Lamport time; only a flood reaches it. */
     private static final int MAX_PER_SLOT = 256;
 
     private record Slot<T>(long lTime, Set<T> seen) {}
@@ -26,8 +26,8 @@ final class EventWindow<T> {
         for (int i = 0; i < SLOTS; i++) slots.add(null);
     }
 
-    /** Whether {@code what} is new at {@code lTime}, with the clock at {@code now}. If so, remembers it. */
-    boolean add(long lTime, long now, T what) {
+    /** Records {@code id} at {@code lTime} and returns whether it is new. {@code now} is the current Lamport time. */
+    boolean add(long lTime, long now, T id) {
         if (now > SLOTS && lTime < now - SLOTS) return false;
         int index = (int) (lTime % SLOTS);
         Slot<T> slot = slots.get(index);
@@ -35,7 +35,7 @@ final class EventWindow<T> {
             slot = new Slot<>(lTime, new LinkedHashSet<>(4));
             slots.set(index, slot);
         }
-        return slot.seen.size() < MAX_PER_SLOT && slot.seen.add(what);
+        return slot.seen.size() < MAX_PER_SLOT && slot.seen.add(id);
     }
 
     void forEach(BiConsumer<Long, Set<T>> visitor) {

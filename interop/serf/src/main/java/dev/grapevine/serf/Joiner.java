@@ -14,28 +14,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins a cluster, and joins it again: by command, from the snapshot after a restart, by trying failed members now and
- * then, and by trying every known address while this node is alone. Source: hashicorp/serf, serf/serf.go, Join,
- * reconnect, and serf/snapshot.go, handleRejoin. The reference has no attempts of an isolated node.
+ * Joins and rejoins a cluster: on command, from the snapshot after a restart, by periodically reconnecting to failed
+ * members, and by retrying every known address while the node is isolated. Source: hashicorp/serf, serf/serf.go, Join,
+ * reconnect, and serf/snapshot.go, handleRejoin. Serf has no special handling for an isolated node.
  */
 final class Joiner {
     private static final long SECOND = 1_000_000_000L;
     /**
-     * How far the Lamport time of a join is ahead of our clock. A peer that has not noticed our return may report our
-     * old departure in a full exchange. The receiver adds one to the time of that departure. If our join had that very
-     * time, the receiver would see us leaving until the next exchange.
+     * How far a join's Lamport time is set ahead of the local clock. A peer that missed our return may report our old
+     * leave in a push/pull, and the receiver adds one to that leave's time. If the join had exactly that time, the
+     * receiver would see us as leaving until the next push/pull.
      */
-    private static final long JOIN_AHEAD = 4;
+    private static final long JOIN_LTIME_OFFSET = 4;
 
-    private static final int MAX_AT_ONCE = 8;
-    private static final int MAX_LOST = 1024;
+    private static final int MAX_CONCURRENT_JOINS = 8;
+    private static final int MAX_RECONNECT_ADDRESSES = 1024;
 
-    /** One join command. */
+    /** The state of one join command. */
     private static final class Attempt {
         final long id;
         final boolean ignoreOld;
         final Deque<Address> waiting = new ArrayDeque<>();
-        final Map<String, String> resolving = new LinkedHashMap<>(); // by host:port, the target as it was given
+        final Map<String, String> resolving = new LinkedHashMap<>(); // host:port to the target as specified
         final List<String> failures = new ArrayList<>();
         int running;
         int reached;
@@ -50,18 +50,18 @@ final class Joiner {
 
     private final SerfContext context;
     private final Deque<Pending> queued = new ArrayDeque<>();
-    private final Map<String, Address> lost = new LinkedHashMap<>();
-    private final Set<String> resolvingAlone = new LinkedHashSet<>();
+    private final Map<String, Address> reconnectAddresses = new LinkedHashMap<>();
+    private final Set<String> resolvingForRejoin = new LinkedHashSet<>();
     private @Nullable Attempt current;
     private boolean isolated;
-    private int isolationTries;
+    private int isolationAttempts;
     private boolean stopped;
 
     Joiner(SerfContext context) {
         this.context = context;
     }
 
-    /** Whether the running join command drops user events from before the join. */
+    /** Returns whether the current join command ignores user events from before the join. */
     boolean ignoresOld() {
         return current != null && current.ignoreOld;
     }
@@ -69,15 +69,15 @@ final class Joiner {
     void stop() {
         stopped = true;
         queued.clear();
-        context.timers.cancel(Timer.Only.ISOLATION);
+        context.timers.cancel(Timer.Singleton.ISOLATION);
     }
 
-    /** Tries the members of the snapshot at once, as an isolated node does. */
+    /** Contacts the members in the snapshot immediately, as an isolated node would. */
     void rejoin() {
         context.settings.snapshot.alive().forEach((name, address) -> {
-            if (!context.isSelf(name)) lose(name, address);
+            if (!context.isSelf(name)) rememberAddress(name, address);
         });
-        if (lost.isEmpty()) watchIsolation();
+        if (reconnectAddresses.isEmpty()) checkIsolation();
         else {
             context.info("Attempting re-join to previously known nodes");
             isolationTick();
@@ -96,38 +96,38 @@ final class Joiner {
         Attempt attempt = new Attempt(pending.id, pending.command.ignoreOld());
         current = attempt;
         for (String target : pending.command.targets()) {
-            String place = target.substring(target.indexOf('/') + 1);
-            Address literal = Address.parse(place, context.settings.bindPort);
+            String endpoint = target.substring(target.indexOf('/') + 1);
+            Address literal = Address.parse(endpoint, context.settings.bindPort);
             if (literal != null) {
                 attempt.waiting.add(literal);
                 continue;
             }
-            String key = hostAndPort(place);
-            String wrong = problemWith(key);
-            if (wrong != null) attempt.failures.add("Failed to resolve " + target + ": " + wrong);
+            String key = hostAndPort(endpoint);
+            String error = validate(key);
+            if (error != null) attempt.failures.add("Failed to resolve " + target + ": " + error);
             else if (attempt.resolving.putIfAbsent(key, target) == null) resolve(key);
         }
         proceed(attempt);
     }
 
-    /** Why {@code host:port} cannot be resolved, in the reference's words; null if it looks right. */
-    private static @Nullable String problemWith(String hostAndPort) {
+    /** Returns why {@code host:port} is invalid, or null if it is well formed. */
+    private static @Nullable String validate(String hostAndPort) {
         int colon = hostAndPort.lastIndexOf(':');
         String port = hostAndPort.substring(colon + 1);
-        boolean number = !port.isEmpty() && port.length() < 6;
-        for (int i = 0; number && i < port.length(); i++) number = port.charAt(i) >= '0' && port.charAt(i) <= '9';
-        if (!number || Integer.parseInt(port) > 0xFFFF)
-            return "strconv.ParseUint: parsing \"" + port + "\": invalid syntax";
+        boolean numeric = !port.isEmpty() && port.length() < 6;
+        for (int i = 0; numeric && i < port.length(); i++) numeric = port.charAt(i) >= '0' && port.charAt(i) <= '9';
+        if (!numeric || Integer.parseInt(port) > 0xFFFF)
+            return "invalid port: " + port;
         return colon == 0 ? "lookup : no such host" : null;
     }
 
-    /** {@code host:port}, with our own port if {@code place} names none. */
-    private String hostAndPort(String place) {
-        int colon = place.lastIndexOf(':');
-        // Several colons without brackets are an IPv6 address, which has no port.
+    /** Returns {@code host:port}, using the bind port if {@code endpoint} has no port. */
+    private String hostAndPort(String endpoint) {
+        int colon = endpoint.lastIndexOf(':');
+        // Several colons without brackets mean an IPv6 address without a port.
         boolean hasPort =
-                place.startsWith("[") ? colon > place.indexOf(']') : colon >= 0 && place.indexOf(':') == colon;
-        return hasPort ? place : place + ":" + context.settings.bindPort;
+                endpoint.startsWith("[") ? colon > endpoint.indexOf(']') : colon >= 0 && endpoint.indexOf(':') == colon;
+        return hasPort ? endpoint : endpoint + ":" + context.settings.bindPort;
     }
 
     private void resolve(String hostAndPort) {
@@ -138,7 +138,7 @@ final class Joiner {
 
     void onResolved(String host, int port, List<Address> addresses) {
         String key = host + ":" + port;
-        if (resolvingAlone.remove(key)) for (Address address : addresses) exchangeAlone(address);
+        if (resolvingForRejoin.remove(key)) for (Address address : addresses) tryRejoin(address);
         Attempt attempt = current;
         if (attempt == null) return;
         String target = attempt.resolving.remove(key);
@@ -150,15 +150,15 @@ final class Joiner {
     }
 
     private void proceed(Attempt attempt) {
-        while (attempt.running < MAX_AT_ONCE) {
+        while (attempt.running < MAX_CONCURRENT_JOINS) {
             Address to = attempt.waiting.poll();
             if (to == null) break;
             attempt.running++;
-            context.exchanger.join(to, error -> {
+            context.streams.join(to, error -> {
                 attempt.running--;
                 if (error == null) {
                     attempt.reached++;
-                    lose("", to);
+                    rememberAddress("", to);
                 } else attempt.failures.add("Failed to join " + to.host() + ": " + error);
                 proceed(attempt);
             });
@@ -166,14 +166,14 @@ final class Joiner {
         if (attempt.running > 0 || !attempt.resolving.isEmpty() || current != attempt) return;
         current = null;
         if (attempt.reached > 0) {
-            // After a leave intent, others would take it for a return, and then see a failure.
-            if (!context.departure.isLeaving()) context.announceJoin(JOIN_AHEAD);
-            context.answer(attempt.id, new SerfCommand.Joined(attempt.reached, List.copyOf(attempt.failures)));
-        } else context.refuse(attempt.id, summary(attempt.failures));
+            // After a leave intent, peers would treat a join intent as a rejoin and then report a failure.
+            if (!context.leaveCoordinator.isLeaving()) context.broadcastJoin(JOIN_LTIME_OFFSET);
+            context.complete(attempt.id, new SerfCommand.Joined(attempt.reached, List.copyOf(attempt.failures)));
+        } else context.reject(attempt.id, summary(attempt.failures));
         nextCommand();
     }
 
-    /** As the reference lists several errors. */
+    /** Formats the errors as Serf does. */
     private static String summary(List<String> failures) {
         StringBuilder text = new StringBuilder();
         text.append(failures.size())
@@ -183,52 +183,52 @@ final class Joiner {
         return text.append('\n').toString();
     }
 
-    /** Remembers an address for attempts to reconnect. */
-    private void lose(String name, Address address) {
+    /** Remembers an address for reconnect attempts. */
+    private void rememberAddress(String name, Address address) {
         String key = name.isEmpty() ? address.toString() : name;
-        lost.remove(key);
-        lost.put(key, address);
-        if (lost.size() > MAX_LOST) lost.remove(lost.keySet().iterator().next());
+        reconnectAddresses.remove(key);
+        reconnectAddresses.put(key, address);
+        if (reconnectAddresses.size() > MAX_RECONNECT_ADDRESSES) reconnectAddresses.remove(reconnectAddresses.keySet().iterator().next());
     }
 
     /**
-     * Keeps the addresses of members that were forgotten after a long failure: perhaps this node was cut off, not they.
+     * Keeps the addresses of reaped failed members, since the local node may have been the one that was partitioned.
      */
-    void onForgotten(List<MemberTable.Entry> forgotten) {
-        for (MemberTable.Entry entry : forgotten) lose(entry.name, entry.address.address());
+    void onReaped(List<MemberTable.Entry> reaped) {
+        for (MemberTable.Entry entry : reaped) rememberAddress(entry.name, entry.address.address());
     }
 
-    /** Tries one failed member now and then. If there is none, tries a forgotten one, more rarely. */
+    /** Tries to reconnect to a random failed member or, less often if there is none, to a reaped one. */
     void reconnectTick() {
         List<MemberTable.Entry> failed = new ArrayList<>();
         for (MemberTable.Entry entry : context.members.all())
             if (entry.status == MemberStatus.FAILED) failed.add(entry);
         if (!failed.isEmpty()) {
-            int others = context.members.size() - failed.size() - context.members.count(MemberStatus.LEFT);
-            double probability = failed.size() / (double) Math.max(1, others);
+            int alive = context.members.size() - failed.size() - context.members.count(MemberStatus.LEFT);
+            double probability = failed.size() / (double) Math.max(1, alive);
             if (context.random.nextDouble() > probability) return;
-            MemberTable.Entry one = failed.get(context.random.nextInt(failed.size()));
-            context.info("attempting reconnect to " + one.name + " " + one.address);
-            context.exchanger.join(one.address.address(), error -> {});
-        } else if (!lost.isEmpty() && context.random.nextInt(10) == 0) {
-            List<Address> addresses = new ArrayList<>(lost.values());
-            exchangeAlone(addresses.get(context.random.nextInt(addresses.size())));
+            MemberTable.Entry member = failed.get(context.random.nextInt(failed.size()));
+            context.info("attempting reconnect to " + member.name + " " + member.address);
+            context.streams.join(member.address.address(), error -> {});
+        } else if (!reconnectAddresses.isEmpty() && context.random.nextInt(10) == 0) {
+            List<Address> addresses = new ArrayList<>(reconnectAddresses.values());
+            tryRejoin(addresses.get(context.random.nextInt(addresses.size())));
         }
     }
 
-    private void exchangeAlone(Address to) {
+    private void tryRejoin(Address to) {
         if (stopped || to.equals(context.settings.address.address())) return;
         for (MemberTable.Entry entry : context.members.all())
             if (entry.status == MemberStatus.ALIVE && entry.address.address().equals(to)) return;
-        context.exchanger.join(to, error -> {});
+        context.streams.join(to, error -> {});
     }
 
-    /** Starts or ends the attempts of an isolated node after members came or went. */
-    void watchIsolation() {
+    /** Starts or stops the isolation retries after a membership change. */
+    void checkIsolation() {
         if (stopped) return;
-        boolean others = context.members.hasOthersAlive();
-        Timer timer = Timer.Only.ISOLATION;
-        if (others) {
+        boolean hasPeers = context.members.hasOthersAlive();
+        Timer timer = Timer.Singleton.ISOLATION;
+        if (hasPeers) {
             if (isolated) {
                 isolated = false;
                 for (MemberTable.Entry entry : context.members.all()) {
@@ -237,49 +237,49 @@ final class Joiner {
                     break;
                 }
             }
-            isolationTries = 0;
+            isolationAttempts = 0;
             context.timers.cancel(timer);
             return;
         }
-        if (others() == 0 || context.timers.isSet(timer)) return;
+        if (knownPeerCount() == 0 || context.timers.isSet(timer)) return;
         context.timers.set(timer, context.now() + SECOND);
     }
 
-    private List<Address> known() {
+    private List<Address> knownAddresses() {
         Set<Address> known = new LinkedHashSet<>();
         for (MemberTable.Entry entry : context.members.all())
             if (!context.isSelf(entry.name) && entry.status != MemberStatus.LEFT) known.add(entry.address.address());
-        known.addAll(lost.values());
+        known.addAll(reconnectAddresses.values());
         known.remove(context.settings.address.address());
         return new ArrayList<>(known);
     }
 
-    private int others() {
-        return Math.max(known().size(), context.settings.rejoinTargets.size());
+    private int knownPeerCount() {
+        return Math.max(knownAddresses().size(), context.settings.rejoinTargets.size());
     }
 
     /**
-     * While this node is alone, tries a few known members and all configured targets. The pauses grow up to the
-     * reconnect interval, and the attempts never end.
+     * While the node is isolated, tries a few known members and all configured targets. Retries indefinitely, with
+     * exponential backoff capped at the reconnect interval.
      */
     void isolationTick() {
         if (stopped || context.members.hasOthersAlive()) return;
-        if (others() == 0) return;
-        if (!isolated && isolationTries > 0) {
+        if (knownPeerCount() == 0) return;
+        if (!isolated && isolationAttempts > 0) {
             isolated = true;
-            context.publish(new SerfEvent.Isolated(others()));
+            context.publish(new SerfEvent.Isolated(knownPeerCount()));
         }
-        List<Address> known = known();
+        List<Address> known = knownAddresses();
         Collections.shuffle(known, context.random);
-        for (Address address : known.subList(0, Math.min(3, known.size()))) exchangeAlone(address);
+        for (Address address : known.subList(0, Math.min(3, known.size()))) tryRejoin(address);
         for (String target : context.settings.rejoinTargets) {
-            String place = target.substring(target.indexOf('/') + 1);
-            Address literal = Address.parse(place, context.settings.bindPort);
-            String key = hostAndPort(place);
-            if (literal != null) exchangeAlone(literal);
-            else if (problemWith(key) == null && resolvingAlone.size() < 64 && resolvingAlone.add(key)) resolve(key);
+            String endpoint = target.substring(target.indexOf('/') + 1);
+            Address literal = Address.parse(endpoint, context.settings.bindPort);
+            String key = hostAndPort(endpoint);
+            if (literal != null) tryRejoin(literal);
+            else if (validate(key) == null && resolvingForRejoin.size() < 64 && resolvingForRejoin.add(key)) resolve(key);
         }
-        long pause = Math.min(context.settings.reconnectNanos, SECOND << Math.min(20, ++isolationTries));
-        context.timers.set(Timer.Only.ISOLATION, context.now() + pause + context.random.nextLong(SECOND));
+        long backoff = Math.min(context.settings.reconnectNanos, SECOND << Math.min(20, ++isolationAttempts));
+        context.timers.set(Timer.Singleton.ISOLATION, context.now() + backoff + context.random.nextLong(SECOND));
     }
 }

@@ -1,16 +1,13 @@
 package dev.grapevine.serf;
 
-/**
- * A logical clock (Lamport, 1978). It refuses values of 2^62 and above: a clock that a stranger drove to its end could
- * never order anything again.
- */
+/** A Lamport clock. Values of 2^62 and above are rejected, so that an attacker cannot drive it to overflow. */
 final class LamportClock {
     private static final long LIMIT = 1L << 62;
 
     private long time;
 
-    /** Whether a value from the wire can be a time. */
-    static boolean isSane(long lTime) {
+    /** Returns whether a time received from the network is in range. */
+    static boolean isValid(long lTime) {
         return lTime >= 0 && lTime < LIMIT;
     }
 
@@ -18,12 +15,12 @@ final class LamportClock {
         return time;
     }
 
-    /** Advances by one and returns the value before. */
+    /** Increments the clock and returns its previous value. */
     long increment() {
         return time++;
     }
 
-    /** Advances past {@code seen}, which must be {@link #isSane}. */
+    /** Advances the clock past {@code seen}, which must be {@linkplain #isValid valid}. */
     void witness(long seen) {
         if (seen >= time) time = seen + 1;
     }

@@ -2,21 +2,21 @@ package dev.grapevine.serf;
 
 import java.util.Locale;
 
-/** A member's status in Serf. A conflict response carries the ordinal. */
+/** A member's status in Serf. The ordinal is sent in conflict responses. */
 public enum MemberStatus {
     /** Unknown. */
     NONE,
-    /** The member answers. */
+    /** The member responds to probes. */
     ALIVE,
-    /** The member announced that it leaves, and still runs. */
+    /** The member has announced a leave but is still running. */
     LEAVING,
-    /** The member left as announced. */
+    /** The member left gracefully. */
     LEFT,
-    /** The member stopped answering without an announcement. */
+    /** The member stopped responding without announcing a leave. */
     FAILED;
 
-    /** The word used on the RPC port and by the command-line client. */
-    public String word() {
+    /** Returns the name used by the RPC protocol and the CLI. */
+    public String wireName() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -13,16 +13,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members as Serf sees them: memberlist's verdicts, combined with the members' join and leave intents. Source:
- * hashicorp/serf, serf/serf.go, handleNodeJoin to handleNodeJoinIntent.
+ * Serf's view of the members: memberlist's node states combined with join and leave intents. Source: hashicorp/serf,
+ * serf/serf.go, handleNodeJoin to handleNodeJoinIntent.
  */
 final class MemberTable {
-    /** Limit for intents about unknown members. */
+    /** Limit on buffered intents about unknown members. */
     private static final int MAX_INTENTS = 8192;
 
     private static final long RECENT_INTENT_NANOS = 300_000_000_000L;
 
-    /** How much longer than its timeouts a departure may take. */
+    /** Extra time that a leave may take beyond its timeouts. */
     private static final long GRACE_NANOS = 30_000_000_000L;
 
     static final class Entry {
@@ -35,7 +35,7 @@ final class MemberTable {
         long incarnation;
         long leaveNanos;
         long leavingSinceNanos;
-        boolean announced; // it left and has announced since that it joins, but we have not seen it yet
+        boolean rejoining; // left, then sent a join intent, but is not alive in memberlist yet
 
         Entry(String name, NodeAddress address, Map<String, String> tags, Versions versions) {
             this.name = name;
@@ -95,24 +95,24 @@ final class MemberTable {
         return false;
     }
 
-    private void emit(SerfEvent.Change change, Entry entry, Evidence evidence) {
+    private void emit(SerfEvent.MemberEventType change, Entry entry, Evidence evidence) {
         emit(change, "", entry, evidence);
     }
 
-    /** Logs a change as the reference does; {@code how} marks what an operator forced. */
-    private void emit(SerfEvent.Change change, String how, Entry entry, Evidence evidence) {
-        context.snapshot.onMember(change, entry);
-        boolean placed = !how.isEmpty() || change != SerfEvent.Change.UPDATE && change != SerfEvent.Change.REAP;
-        context.info("EventMember" + change.title() + how + ": " + entry.name
-                + (placed ? " " + entry.address.address().host() : ""));
-        context.coalescer.member(change, new SerfEvent.Changed(entry.snapshot(), evidence));
-        context.joiner.watchIsolation();
+    /** Publishes a change and logs it as Serf does; {@code suffix} marks a change forced by an operator. */
+    private void emit(SerfEvent.MemberEventType change, String suffix, Entry entry, Evidence evidence) {
+        context.snapshotter.onMember(change, entry);
+        boolean logAddress = !suffix.isEmpty() || change != SerfEvent.MemberEventType.UPDATE && change != SerfEvent.MemberEventType.REAP;
+        context.info("EventMember" + change.logName() + suffix + ": " + entry.name
+                + (logAddress ? " " + entry.address.address().host() : ""));
+        context.coalescer.onMemberEvent(change, new SerfEvent.MemberChange(entry.snapshot(), evidence));
+        context.joiner.checkIsolation();
     }
 
     void onJoin(Node node) {
         Entry entry = members.get(node.name);
         if (entry == null) {
-            entry = new Entry(node.name, node.address, Meta.decode(node.meta), node.versions);
+            entry = new Entry(node.name, node.address, TagCodec.decode(node.meta), node.versions);
             members.put(entry.name, entry);
             Intent intent = intents.remove(entry.name);
             if (intent != null) {
@@ -126,24 +126,24 @@ final class MemberTable {
             refresh(entry, node);
             entry.status = MemberStatus.ALIVE;
             entry.leaveNanos = 0;
-            entry.announced = false;
+            entry.rejoining = false;
         }
-        emit(SerfEvent.Change.JOIN, entry, announced(entry, node));
+        emit(SerfEvent.MemberEventType.JOIN, entry, aliveEvidence(entry, node));
     }
 
-    private Evidence announced(Entry entry, Node node) {
+    private Evidence aliveEvidence(Entry entry, Node node) {
         entry.incarnation = node.incarnation;
-        return context.evidence(Status.ALIVE, entry.incarnation, entry.name, entry.name + " announced itself");
+        return context.evidence(Status.ALIVE, entry.incarnation, entry.name, entry.name + " sent an alive message");
     }
 
-    private Evidence intent(Entry entry) {
-        String note = "a leave intent of Lamport time " + entry.statusLTime;
-        return context.evidence(Status.LEFT, entry.incarnation, entry.name, note);
+    private Evidence leaveEvidence(Entry entry) {
+        String reason = "leave intent at Lamport time " + entry.statusLTime;
+        return context.evidence(Status.LEFT, entry.incarnation, entry.name, reason);
     }
 
     private static void refresh(Entry entry, Node node) {
         entry.address = node.address;
-        entry.tags = Meta.decode(node.meta);
+        entry.tags = TagCodec.decode(node.meta);
         entry.versions = node.versions;
     }
 
@@ -151,7 +151,7 @@ final class MemberTable {
         Entry entry = members.get(node.name);
         if (entry == null) return;
         refresh(entry, node);
-        emit(SerfEvent.Change.UPDATE, entry, announced(entry, node));
+        emit(SerfEvent.MemberEventType.UPDATE, entry, aliveEvidence(entry, node));
     }
 
     void onLeave(Node node, Evidence evidence) {
@@ -159,90 +159,84 @@ final class MemberTable {
         if (entry == null || entry.isGone()) return;
         entry.leaveNanos = context.now();
         entry.incarnation = evidence.incarnation();
-        // A member's own death notice means that it left, even if the notice overtook the intent. The reference reports
-        // a failure.
+        // A dead message from the member itself means a graceful leave, even if it overtook the intent. Serf reports a
+        // failure here.
         if (entry.status == MemberStatus.LEAVING || evidence.source().equals(entry.name)) {
             entry.status = MemberStatus.LEFT;
-            emit(SerfEvent.Change.LEAVE, entry, intent(entry));
+            emit(SerfEvent.MemberEventType.LEAVE, entry, leaveEvidence(entry));
         } else {
             entry.status = MemberStatus.FAILED;
-            emit(SerfEvent.Change.FAILED, entry, evidence);
+            emit(SerfEvent.MemberEventType.FAILED, entry, evidence);
         }
     }
 
     /**
-     * Applies a leave intent. Returns whether to pass it on. {@code refute} runs if the intent wrongly
-     * names us.
+     * Applies a leave intent and returns whether to rebroadcast it. {@code refute} runs if it wrongly names the local
+     * node.
      */
-    boolean leaveIntent(SerfMessage.Leave leave, boolean weLeave, Runnable refute) {
-        if (!LamportClock.isSane(leave.lTime())) return false;
+    boolean onLeaveIntent(SerfMessage.Leave leave, boolean localLeaving, Runnable refute) {
+        if (!LamportClock.isValid(leave.lTime())) return false;
         context.memberClock.witness(leave.lTime());
         Entry entry = members.get(leave.node());
-        if (entry == null) return remember(leave.node(), true, leave.lTime());
-        if (context.isSelf(leave.node()) && !weLeave) {
-            // At a tie with our own last intent, each member believes the intent that came first. The reference does
-            // not refute.
+        if (entry == null) return bufferIntent(leave.node(), true, leave.lTime());
+        if (context.isSelf(leave.node()) && !localLeaving) {
+            // Refute on a tie with our last intent too, since members keep whichever arrived first. Serf does not.
             if (leave.lTime() >= entry.statusLTime) refute.run();
             return false;
         }
         if (leave.prune() && leave.lTime() == entry.statusLTime && entry.isGone()) {
-            // A member that learned of a forced leave by full exchange is one ahead of the node that forced it. That
-            // node's prune then has the Lamport time that is known already. The reference drops the prune and keeps the
-            // member for a day.
+            // A member that learned of a force-leave by push/pull is one tick ahead of the node that forced it, so that
+            // node's prune carries an already known Lamport time. Serf drops the prune and keeps the member for a day.
             prune(entry, leave.lTime());
             return true;
         }
         if (leave.lTime() <= entry.statusLTime) return false;
         entry.statusLTime = leave.lTime();
-        entry.announced = false;
+        entry.rejoining = false;
         if (entry.status == MemberStatus.ALIVE) {
             entry.status = MemberStatus.LEAVING;
             entry.leavingSinceNanos = context.now();
         } else if (entry.status == MemberStatus.FAILED) {
             entry.status = MemberStatus.LEFT;
-            emit(SerfEvent.Change.LEAVE, " (forced)", entry, intent(entry));
+            emit(SerfEvent.MemberEventType.LEAVE, " (forced)", entry, leaveEvidence(entry));
         }
         if (leave.prune()) prune(entry, leave.lTime());
         return true;
     }
 
-    /** Applies a join intent. Returns whether to pass it on. */
-    boolean joinIntent(SerfMessage.Join join) {
-        if (!LamportClock.isSane(join.lTime())) return false;
+    /** Applies a join intent and returns whether to rebroadcast it. */
+    boolean onJoinIntent(SerfMessage.Join join) {
+        if (!LamportClock.isValid(join.lTime())) return false;
         context.memberClock.witness(join.lTime());
         Entry entry = members.get(join.node());
-        if (entry == null) return remember(join.node(), false, join.lTime());
+        if (entry == null) return bufferIntent(join.node(), false, join.lTime());
         if (join.lTime() <= entry.statusLTime) return false;
         entry.statusLTime = join.lTime();
         if (entry.status == MemberStatus.LEAVING) entry.status = MemberStatus.ALIVE;
-        entry.announced = entry.status == MemberStatus.LEFT;
+        entry.rejoining = entry.status == MemberStatus.LEFT;
         return true;
     }
 
-    /** Whether the member has left or is leaving, as far as we know. */
-    boolean saidGoodbye(String name) {
+    boolean isLeavingOrLeft(String name) {
         Entry entry = members.get(name);
         return entry != null && (entry.status == MemberStatus.LEFT || entry.status == MemberStatus.LEAVING);
     }
 
-    /**
-     * Makes a leaving member alive again if it still answers probes long after it should have gone: the intent was an
-     * old one.
-     */
-    private void stayIfStillHere(Entry entry) {
+    /** Resets a leaving member to alive if it still responds long after it should have gone: the intent was stale. */
+    private void expireStaleLeave(Entry entry) {
         if (entry.status != MemberStatus.LEAVING || context.isSelf(entry.name)) return;
-        long departure = 2 * context.settings.broadcastTimeoutNanos + Departure.LEAVE_PROPAGATE_NANOS;
-        if (context.now() - entry.leavingSinceNanos < departure + GRACE_NANOS) return;
+        long leaveDuration = 2 * context.settings.broadcastTimeoutNanos + LeaveCoordinator.LEAVE_PROPAGATE_NANOS;
+        if (context.now() - entry.leavingSinceNanos < leaveDuration + GRACE_NANOS) return;
         Node node = context.nodes.get(entry.name);
         if (node == null || node.state != PushPull.State.ALIVE) return;
         entry.status = MemberStatus.ALIVE;
-        context.info(entry.name + " was said to leave, and is still here");
-        context.joiner.watchIsolation();
+        context.info(entry.name + " is still alive, ignoring its stale leave intent");
+        context.joiner.checkIsolation();
     }
 
-    private boolean remember(String name, boolean leave, long lTime) {
-        Intent known = intents.get(name);
-        if (known != null && lTime <= known.lTime) return false;
+    private boolean bufferIntent(String name, boolean leave, long lTime) {
+        Intent buffered = intents.get(name);
+        if (buffered != null && lTime <= buffered.lTime) return false;
         intents.remove(name);
         intents.put(name, new Intent(leave, lTime, context.now()));
         if (intents.size() > MAX_INTENTS)
@@ -251,17 +245,17 @@ final class MemberTable {
     }
 
     /**
-     * Forgets a member that has gone. If it has not gone yet, waits as long as a departure takes and then checks again.
-     * The reference blocks meanwhile, and forgets even a live member for good.
+     * Erases a member that is gone. Otherwise checks again after the time a leave takes. Serf blocks for that time and
+     * then erases the member even if it is alive.
      */
     private void prune(Entry entry, long lTime) {
         if (entry.isGone()) {
-            erase(entry, " (forced)", "an operator's prune of Lamport time " + lTime);
+            erase(entry, " (forced)", "pruned by an operator at Lamport time " + lTime);
             return;
         }
         pruning.put(entry.name, lTime);
-        long wait = context.settings.broadcastTimeoutNanos + Departure.LEAVE_PROPAGATE_NANOS;
-        context.timers.set(new Timer.Pruning(entry.name), context.now() + wait);
+        long delay = context.settings.broadcastTimeoutNanos + LeaveCoordinator.LEAVE_PROPAGATE_NANOS;
+        context.timers.set(new Timer.Prune(entry.name), context.now() + delay);
     }
 
     void pruneIfGone(String name) {
@@ -270,33 +264,30 @@ final class MemberTable {
         if (entry == null || lTime == null || entry.status == MemberStatus.ALIVE) return;
         Node node = context.nodes.get(name);
         boolean gone = node == null || node.state == PushPull.State.DEAD || node.state == PushPull.State.LEFT;
-        if (gone) erase(entry, " (forced)", "an operator's prune of Lamport time " + lTime);
+        if (gone) erase(entry, " (forced)", "pruned by an operator at Lamport time " + lTime);
         else context.warn("not pruning " + name + ": it is alive");
     }
 
-    private void erase(Entry entry, String how, String why) {
+    private void erase(Entry entry, String suffix, String reason) {
         members.remove(entry.name);
-        context.delegate.forget(entry.name);
+        context.delegate.removeCoordinate(entry.name);
         Status status = entry.status == MemberStatus.FAILED ? Status.FAILED : Status.LEFT;
-        Evidence evidence = context.evidence(status, entry.incarnation, context.settings.name, why);
-        emit(SerfEvent.Change.REAP, how, entry, evidence);
+        Evidence evidence = context.evidence(status, entry.incarnation, context.settings.name, reason);
+        emit(SerfEvent.MemberEventType.REAP, suffix, entry, evidence);
     }
 
-    /**
-     * Forgets members that have been gone for too long. Returns those that had failed, because they may only be cut
-     * off.
-     */
+    /** Reaps members that have been gone too long. Returns the failed ones, which may only be partitioned. */
     List<Entry> reap() {
         SerfSettings settings = context.settings;
-        for (Entry entry : members.values()) stayIfStillHere(entry);
+        for (Entry entry : members.values()) expireStaleLeave(entry);
         List<Entry> due = new ArrayList<>();
         for (Entry entry : members.values()) {
-            long after = switch (entry.status) {
+            long timeout = switch (entry.status) {
                 case FAILED -> settings.reconnectTimeoutNanos;
                 case LEFT -> settings.tombstoneTimeoutNanos;
                 case NONE, ALIVE, LEAVING -> Long.MAX_VALUE;
             };
-            if (!context.isSelf(entry.name) && context.now() - entry.leaveNanos > after) due.add(entry);
+            if (!context.isSelf(entry.name) && context.now() - entry.leaveNanos > timeout) due.add(entry);
         }
         for (Entry entry : due)
             erase(entry, "", "gone for " + (context.now() - entry.leaveNanos) / 1_000_000_000L + " s");

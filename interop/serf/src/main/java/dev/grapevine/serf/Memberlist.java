@@ -20,21 +20,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lower layer of a node: finds out which nodes are alive, and spreads the changes. It handles the network's inputs.
- * Source: hashicorp/memberlist, state.go.
+ * The memberlist layer: SWIM failure detection and dissemination. Handles all network input. Source:
+ * hashicorp/memberlist, state.go.
  */
 final class Memberlist {
-    /** Fewer joins and departures than this are no rush, however small the cluster. */
-    private static final int MIN_RUSH = 8;
+    /** The minimum number of joins and departures that counts as high churn, however small the cluster. */
+    private static final int MIN_CHURN = 8;
 
     private final SerfContext context;
     private final PacketCodec packets;
-    private boolean quiet;
+    private boolean passive;
     private long queuedBefore;
-    private long turnoverExchanged;
+    private long churnAtLastPushPull;
     private long lastGossipNanos = Long.MIN_VALUE / 2;
     private long packetsReceived;
-    private long packetsRefused;
+    private long packetsRejected;
     private long bytesReceived;
 
     Memberlist(SerfContext context, PacketCodec packets) {
@@ -42,26 +42,26 @@ final class Memberlist {
         this.packets = packets;
     }
 
-    /** Announces this node and starts all cycles, each at a random moment of its first interval. */
+    /** Announces the local node and starts the periodic timers, each at a random offset within its first interval. */
     void start(@Nullable Bytes meta) {
         context.rules.announce(meta, null);
         Timings timings = context.settings.timings;
-        context.timers.set(Timer.Only.PROBE, context.soon(timings.probeNanos()));
-        context.timers.set(Timer.Only.GOSSIP, context.soon(timings.gossipNanos()));
-        context.timers.set(Timer.Only.PUSH_PULL, context.soon(timings.pushPullNanos()));
+        context.timers.set(Timer.Singleton.PROBE, context.jittered(timings.probeNanos()));
+        context.timers.set(Timer.Singleton.GOSSIP, context.jittered(timings.gossipNanos()));
+        context.timers.set(Timer.Singleton.PUSH_PULL, context.jittered(timings.pushPullNanos()));
     }
 
-    /** Handles all inputs but commands and looked up addresses. */
+    /** Handles every input except commands and DNS results. */
     void handle(Input input) {
         switch (input) {
             case Input.Datagram(Address from, ByteBuffer packet) -> onDatagram(from, packet);
-            case Input.StreamAccepted(long stream, Address from) -> context.exchanger.onAccepted(stream, from);
-            case Input.StreamConnected(long stream) -> context.exchanger.onConnected(stream);
-            case Input.StreamBytes(long stream, ByteBuffer bytes) -> context.exchanger.onBytes(stream, bytes);
-            case Input.StreamEnded(long stream) -> context.exchanger.onEnded(stream);
-            case Input.StreamClosed closed -> context.exchanger.onClosed(closed.stream(), closed.reason());
+            case Input.StreamAccepted(long stream, Address from) -> context.streams.onAccepted(stream, from);
+            case Input.StreamConnected(long stream) -> context.streams.onConnected(stream);
+            case Input.StreamBytes(long stream, ByteBuffer bytes) -> context.streams.onBytes(stream, bytes);
+            case Input.StreamEnded(long stream) -> context.streams.onEnded(stream);
+            case Input.StreamClosed closed -> context.streams.onClosed(closed.stream(), closed.reason());
             case Input.Paused(long lostNanos) -> onPaused(lostNanos);
-            case Input.Tick tick -> context.chores.work();
+            case Input.Tick tick -> context.tasks.runSteps();
             case Input.WallClock(long epochMillis) -> context.setClock(epochMillis);
             default -> {}
         }
@@ -72,19 +72,19 @@ final class Memberlist {
         bytesReceived += packet.remaining();
         List<Message> messages = new ArrayList<>();
         try {
-            packets.open(packet, messages);
+            packets.decode(packet, messages);
         } catch (MalformedMessageException e) {
-            packetsRefused++;
+            packetsRejected++;
             return;
         }
-        if (!messages.isEmpty()) context.strangers.onPacket(from);
+        if (!messages.isEmpty()) context.unknownSenders.onPacket(from);
         for (Message message : messages) {
             switch (message) {
                 case Message.Ping ping -> {
-                    if (!quiet) context.prober.onPing(ping, from);
+                    if (!passive) context.prober.onPing(ping, from);
                 }
                 case Message.IndirectPing request -> {
-                    if (!quiet) context.prober.onIndirectPing(request, from);
+                    if (!passive) context.prober.onIndirectPing(request, from);
                 }
                 case Message.Ack ack -> context.prober.onAck(ack);
                 case Message.Nack nack -> context.prober.onNack(nack);
@@ -92,17 +92,15 @@ final class Memberlist {
                 case Message.Alive alive -> context.rules.alive(alive, false);
                 case Message.Dead dead -> context.rules.dead(dead);
                 case Message.User(Bytes payload) -> context.delegate.onUserMessage(payload);
-                case Message.Err err -> packetsRefused++;
-                case PushPull state -> packetsRefused++;
+                case Message.Err err -> packetsRejected++;
+                case PushPull state -> packetsRejected++;
             }
         }
     }
 
-    /**
-     * Silence during a pause of our own is no evidence: suspects get the time back, and the running probe is dropped.
-     */
+    /** Compensates for a local pause: extends all suspicion timeouts by its length and cancels the current probe. */
     private void onPaused(long lostNanos) {
-        context.prober.abandon();
+        context.prober.cancel();
         for (Node node : context.nodes.all()) {
             Suspicion suspicion = node.suspicion;
             if (suspicion == null) continue;
@@ -111,78 +109,79 @@ final class Memberlist {
         }
     }
 
-    void tick(Timer.Only due) {
+    void tick(Timer.Singleton due) {
         switch (due) {
             case PROBE -> {
                 context.timers.set(due, context.now() + context.settings.timings.probeNanos());
                 reap();
-                if (!quiet) context.prober.tick();
+                if (!passive) context.prober.tick();
             }
             case GOSSIP -> {
-                if (!quiet) gossip();
-                // Without messages or receivers no round is set. The next message sets one.
+                if (!passive) gossip();
+                // With nothing to send or no peers, leave the timer off; the next broadcast sets it.
                 long interval = context.settings.timings.gossipNanos();
-                if (context.outbox.hasGossip() && context.nodes.living() > 1)
+                if (context.outbox.hasGossip() && context.nodes.liveCount() > 1)
                     context.timers.set(
                             due,
                             context.now()
-                                    + (context.outbox.isPressing(context.nodes.size()) ? interval / 5 : interval));
-                else compareAfterRush();
+                                    + (context.outbox.hasUrgent(context.nodes.size()) ? interval / 5 : interval));
+                else expeditePushPullAfterChurn();
             }
             case PUSH_PULL -> {
-                // Up to twice the reference's pause, because gossip in turns hardly ever misses a node. Random each
-                // time, because a rush may have made all nodes start together.
-                context.timers.set(due, context.soon(pushPullNanos()) + pushPullNanos());
-                turnoverExchanged = context.nodes.turnover();
-                if (!quiet) pushPull();
+                // Up to twice memberlist's interval, because round-robin gossip rarely misses a node. Jittered every
+                // time, because a burst of churn may have synchronized the nodes.
+                context.timers.set(due, context.jittered(pushPullNanos()) + pushPullNanos());
+                churnAtLastPushPull = context.nodes.churn();
+                if (!passive) pushPull();
             }
-            default -> throw new IllegalArgumentException("a timer of Serf: " + due);
+            default -> throw new IllegalArgumentException("not a memberlist timer: " + due);
         }
     }
 
     /**
-     * Sends new messages before the next round is due: within a twentieth of the interval. While messages are pressing,
-     * rounds are a fifth of the interval apart, so that many messages still share packets.
+     * Brings the next gossip round forward after a new broadcast, to within a twentieth of the interval. Rounds stay at
+     * least a fifth of the interval apart, so that messages are still batched.
      */
-    void hurry() {
-        long queued = context.outbox.added();
-        if (queued == queuedBefore || quiet) return;
+    void expediteGossip() {
+        long queued = context.outbox.totalQueued();
+        if (queued == queuedBefore || passive) return;
         queuedBefore = queued;
         long interval = context.settings.timings.gossipNanos();
-        long early = Math.max(context.soon(interval / 20 + 1), lastGossipNanos + interval / 5);
-        if (early < context.timers.deadlineNanos(Timer.Only.GOSSIP)) context.timers.set(Timer.Only.GOSSIP, early);
+        long early = Math.max(context.jittered(interval / 20 + 1), lastGossipNanos + interval / 5);
+        if (early < context.timers.deadlineNanos(Timer.Singleton.GOSSIP)) context.timers.set(Timer.Singleton.GOSSIP, early);
     }
 
     /**
-     * Moves the next full exchange forward when an eighth of the members or more came or went since the last. Gossip
-     * misses a node with a small probability for each change, and many changes add up. When two halves of a cluster
-     * meet again, every other copy goes to a node that has the message already.
+     * Brings the next push/pull forward if at least an eighth of the members joined or left since the last one. Gossip
+     * misses a node with a small probability per change, and that adds up under churn. When a partition heals, half of
+     * all copies go to nodes that already have the message.
      */
-    private void compareAfterRush() {
-        long rush = Math.max(MIN_RUSH, context.nodes.size() / 8);
-        if (context.nodes.turnover() - turnoverExchanged < rush || context.nodes.living() <= 1) return;
-        long early = context.soon(pushPullNanos() / 10);
-        if (early < context.timers.deadlineNanos(Timer.Only.PUSH_PULL)) context.timers.set(Timer.Only.PUSH_PULL, early);
+    private void expeditePushPullAfterChurn() {
+        long threshold = Math.max(MIN_CHURN, context.nodes.size() / 8);
+        if (context.nodes.churn() - churnAtLastPushPull < threshold || context.nodes.liveCount() <= 1) return;
+        long early = context.jittered(pushPullNanos() / 10);
+        if (early < context.timers.deadlineNanos(Timer.Singleton.PUSH_PULL)) context.timers.set(Timer.Singleton.PUSH_PULL, early);
     }
 
     long nextDeadlineNanos() {
-        return context.chores.isEmpty() ? context.timers.nextDeadlineNanos() : context.now() + 1;
+        return context.tasks.isEmpty() ? context.timers.nextDeadlineNanos() : context.now() + 1;
     }
 
     /**
-     * Runs a round of gossip. One dead node gets a copy of what the next living node gets: it may be alive after all,
-     * and refute. That copy does not count as sent. The reference may spend the few copies of a message on dead nodes.
+     * Runs a gossip round. One dead node gets a copy of what the next live node gets, so that it can refute if it is in
+     * fact alive. That copy does not count against the retransmit limit, whereas memberlist may use up a message's
+     * transmissions on dead nodes.
      */
     private void gossip() {
         if (!context.outbox.hasGossip()) return;
         lastGossipNanos = context.now();
-        for (Node node : context.nodes.sampleGone(1, this::isLatelyDead)) context.outbox.gossipAside(node);
-        List<Node> living = context.nodes.gossip.next(
+        for (Node node : context.nodes.sampleGone(1, this::isRecentlyDead)) context.outbox.gossipToDead(node);
+        List<Node> targets = context.nodes.gossipOrder.next(
                 context.settings.timings.gossipNodes(), node -> !node.isGone() && !context.isSelf(node.name));
-        context.outbox.gossip(living, context.nodes.size());
+        context.outbox.gossip(targets, context.nodes.size());
     }
 
-    private boolean isLatelyDead(Node node) {
+    private boolean isRecentlyDead(Node node) {
         return node.state == PushPull.State.DEAD
                 && context.now() - node.stateChangeNanos <= context.settings.timings.gossipToTheDeadNanos();
     }
@@ -198,43 +197,43 @@ final class Memberlist {
         List<Node> peers =
                 context.nodes.sample(1, node -> node.state == PushPull.State.ALIVE && !context.isSelf(node.name));
         for (Node peer : peers)
-            context.exchanger.exchange(peer.address.address(), false, error -> {
-                if (error != null) context.warnBelow("Push/Pull with " + peer.name + " failed: " + error);
+            context.streams.pushPull(peer.address.address(), false, error -> {
+                if (error != null) context.memberlistWarn("Push/Pull with " + peer.name + " failed: " + error);
             });
     }
 
     /**
-     * Merges the state that {@code peer} answered with. If the peer thought us gone, we refute directly: by gossip
-     * alone, one peer in two hundred would not learn it before its next full exchange.
+     * Merges the state in a push/pull response. If the peer considered us gone, sends it the refutation directly: with
+     * gossip alone, one peer in 200 would miss it until its next push/pull.
      */
-    void mergeAnswer(PushPull remote, Address peer, Consumer<@Nullable String> merged) {
+    void mergeResponse(PushPull remote, Address peer, Consumer<@Nullable String> onMerged) {
         long before = context.rules.incarnation();
         merge(remote, error -> {
-            if (context.rules.incarnation() != before && !quiet) context.outbox.send(peer, context.rules.own(), false);
-            merged.accept(error);
+            if (context.rules.incarnation() != before && !passive) context.outbox.send(peer, context.rules.localAlive(), false);
+            onMerged.accept(error);
         });
     }
 
-    /** Merges a peer's state. {@code merged} receives the error, or null. */
-    void merge(PushPull remote, Consumer<@Nullable String> merged) {
+    /** Merges a peer's state. {@code onMerged} receives the error or null. */
+    void merge(PushPull remote, Consumer<@Nullable String> onMerged) {
         String error = VersionCheck.check(context.nodes.all(), remote.nodes());
         if (error != null) {
-            merged.accept(error);
+            onMerged.accept(error);
             return;
         }
-        boolean alone = context.nodes.living() <= 1;
+        boolean isolated = context.nodes.liveCount() <= 1;
         Iterator<PushPull.NodeState> nodes = remote.nodes().iterator();
-        context.chores.add(() -> {
+        context.tasks.add(() -> {
             if (nodes.hasNext()) {
                 merge(nodes.next());
                 return true;
             }
-            BooleanSupplier rest = remote.userState().size() == 0
+            BooleanSupplier mergeStep = remote.userState().size() == 0
                     ? () -> false
-                    : context.delegate.mergeRemoteState(remote.userState(), remote.join(), alone);
-            context.chores.add(() -> {
-                if (rest.getAsBoolean()) return true;
-                merged.accept(null);
+                    : context.delegate.mergeRemoteState(remote.userState(), remote.join(), isolated);
+            context.tasks.add(() -> {
+                if (mergeStep.getAsBoolean()) return true;
+                onMerged.accept(null);
                 return false;
             });
             return false;
@@ -242,73 +241,74 @@ final class Memberlist {
     }
 
     private void merge(PushPull.NodeState node) {
-        if (quiet && context.isSelf(node.name())) onOurName(node);
+        if (passive && context.isSelf(node.name())) onNameHolder(node);
         else if (node.state() == PushPull.State.ALIVE.ordinal())
             context.rules.alive(
                     new Message.Alive(
                             node.incarnation(), node.name(), node.addr(), node.port(), node.meta(), node.vsn()),
                     false);
         else if (node.state() == PushPull.State.LEFT.ordinal()) {
-            if (context.nodes.get(node.name()) == null) context.graveyard.bury(node);
+            if (context.nodes.get(node.name()) == null) context.reapedNodes.add(node);
             else context.rules.dead(new Message.Dead(node.incarnation(), node.name(), node.name()));
         } else if (node.state() == PushPull.State.DEAD.ordinal() || node.state() == PushPull.State.SUSPECT.ordinal())
-            // Another node's "dead" counts as a suspicion here, so that the accused can refute it.
+            // Treat a remote dead state as a suspicion, so that the node can refute it.
             context.rules.suspect(new Message.Suspect(node.incarnation(), node.name(), context.settings.name));
     }
 
-    /** While we wait for our name, entries with that name describe its holder. */
-    private void onOurName(PushPull.NodeState holder) {
+    /** Handles an entry with our name while we wait for the name to become free; it describes the current holder. */
+    private void onNameHolder(PushPull.NodeState holder) {
         Node self = context.nodes.get(context.settings.name);
         NodeAddress address =
                 NodeAddress.of(holder.addr(), holder.port() == 0 ? context.settings.bindPort : holder.port());
-        boolean living =
+        boolean live =
                 holder.state() == PushPull.State.ALIVE.ordinal() || holder.state() == PushPull.State.SUSPECT.ordinal();
         if (self == null || address == null) return;
-        if (living && !address.address().equals(context.settings.address.address()))
+        if (live && !address.address().equals(context.settings.address.address()))
             context.conflicts.onConflict(self, address);
         else
-            // The holder is dead or gone, and our next announcement must beat it.
-            context.rules.outbid(holder.incarnation());
+            // The holder is gone; our next alive message must supersede its incarnation.
+            context.rules.supersede(holder.incarnation());
     }
 
     private void reap() {
-        long after = context.settings.timings.gossipToTheDeadNanos();
+        long retention = context.settings.timings.gossipToTheDeadNanos();
         for (Node node :
-                context.nodes.reap(node -> context.now() - node.stateChangeNanos > after && !context.isSelf(node.name)))
-            context.graveyard.bury(node.toWire());
+                context.nodes.reap(node -> context.now() - node.stateChangeNanos > retention && !context.isSelf(node.name)))
+            context.reapedNodes.add(node.toWire());
     }
 
     /**
-     * A quiet node announces nothing, probes nobody and answers no pings. It still receives, and exchanges on command.
+     * Sets passive mode, in which the node does not gossip, probe or answer pings. It still receives, and runs a
+     * push/pull on command.
      */
-    void quiet(boolean on) {
-        quiet = on;
-        if (on) context.prober.abandon();
+    void setPassive(boolean enabled) {
+        passive = enabled;
+        if (enabled) context.prober.cancel();
     }
 
-    /** Whether this node takes no part in the cluster: it leaves, or waits for its name. */
-    boolean isAside() {
-        return quiet || context.rules.isLeaving();
+    /** Returns whether the node is leaving or waiting for its name to become free. */
+    boolean isInactive() {
+        return passive || context.rules.isLeaving();
     }
 
-    /** The largest message of the layer above that gossip can carry, bytes. */
+    /** Returns the size of the largest user message that fits in a gossip packet. */
     int maxUserBytes() {
         return Outbox.PACKET_BYTES - 2 - packets.overheadBytes() - 3;
     }
 
-    Map<String, Long> counters() {
-        Map<String, Long> counters = new LinkedHashMap<>();
-        counters.put("packets_sent", context.outbox.datagrams());
-        counters.put("packet_bytes_sent", context.outbox.bytes());
-        counters.put("packets_received", packetsReceived);
-        counters.put("packet_bytes_received", bytesReceived);
-        counters.put("packets_refused", packetsRefused);
-        counters.put("packet_parts_refused", packets.partsRefused());
-        counters.put("messages_refused", context.rules.dropped());
-        counters.put("streams_refused", context.exchanger.refused());
-        counters.put("stream_bytes_sent", context.exchanger.bytesSent());
-        counters.put("streams_open", (long) context.exchanger.openStreams());
-        counters.put("member_queue", (long) context.outbox.queue().size());
-        return counters;
+    Map<String, Long> metrics() {
+        Map<String, Long> metrics = new LinkedHashMap<>();
+        metrics.put("packets_sent", context.outbox.packetsSent());
+        metrics.put("packet_bytes_sent", context.outbox.bytesSent());
+        metrics.put("packets_received", packetsReceived);
+        metrics.put("packet_bytes_received", bytesReceived);
+        metrics.put("packets_rejected", packetsRejected);
+        metrics.put("packet_parts_rejected", packets.partsRejected());
+        metrics.put("messages_rejected", context.rules.dropped());
+        metrics.put("streams_rejected", context.streams.rejected());
+        metrics.put("stream_bytes_sent", context.streams.bytesSent());
+        metrics.put("streams_open", (long) context.streams.openStreams());
+        metrics.put("member_queue", (long) context.outbox.queue().size());
+        return metrics;
     }
 }

@@ -14,13 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies alive, suspect and dead messages to the node table. Source: hashicorp/memberlist, state.go, aliveNode,
- * suspectNode, deadNode, refute. Deviations, none of them visible on the wire:
- *
+ * suspectNode, deadNode, refute. Differences from memberlist, none of which changes the wire format:
  * <ul>
- *   <li>Nobody can refute the highest incarnation, so messages that claim it are dropped.
- *   <li>A dead node's incarnation follows later verdicts, so that an older alive message cannot revive it.
- *   <li>A reaped node that others call alive comes back only if it answers a ping.
- *   <li>A dead node that others call alive receives our verdict, so that it can refute.
+ * <li>Messages with the maximum incarnation are dropped, because they could never be refuted.
+ * <li>A dead node's incarnation follows later suspect and dead messages, so an older alive message cannot revive it.
+ * <li>A reaped node that is gossiped as alive is only added again once it answers a ping.
+ * <li>A dead node that is gossiped as alive is sent a suspect message, so that it can refute.
  * </ul>
  */
 final class MergeRules {
@@ -37,7 +36,7 @@ final class MergeRules {
         this.context = context;
     }
 
-    /** Messages dropped because no honest node sends them. */
+    /** Returns the number of messages dropped as invalid. */
     long dropped() {
         return dropped;
     }
@@ -50,26 +49,26 @@ final class MergeRules {
         return leaving;
     }
 
-    /** Announces ourselves anew, with the next incarnation. */
-    void announce(@Nullable Bytes meta, @Nullable Runnable finished) {
+    /** Broadcasts an alive message for the local node with the next incarnation. */
+    void announce(@Nullable Bytes meta, @Nullable Runnable onSent) {
         incarnation++;
-        Message.Alive alive = own(incarnation, meta);
+        Message.Alive alive = localAlive(incarnation, meta);
         Node self = context.nodes.get(context.settings.name);
         if (self == null) {
             self = new Node(context.settings.name, context.settings.address, meta, context.versions);
             context.nodes.add(self);
         }
-        accept(self, alive, context.settings.address, context.versions, finished);
+        accept(self, alive, context.settings.address, context.versions, onSent);
     }
 
-    private Message.Alive own(long incarnation, @Nullable Bytes meta) {
+    private Message.Alive localAlive(long incarnation, @Nullable Bytes meta) {
         NodeAddress address = context.settings.address;
         return new Message.Alive(
                 incarnation, context.settings.name, address.ip(), address.port(), meta, context.versions.bytes());
     }
 
-    /** {@code vouched}: the node itself has just answered us. */
-    void alive(Message.Alive alive, boolean vouched) {
+    /** Applies an alive message. {@code verified} means that the node has just answered our ping. */
+    void alive(Message.Alive alive, boolean verified) {
         boolean self = context.isSelf(alive.node());
         if (self && leaving) return;
         int port = alive.port() == 0 ? context.settings.bindPort : alive.port();
@@ -88,19 +87,19 @@ final class MergeRules {
         }
         Node node = context.nodes.get(alive.node());
         if (node == null) {
-            if (alive.incarnation() == 0) return; // every node starts at 1, and 0 could not become alive
-            if (!vouched && context.graveyard.get(alive.node(), alive.incarnation()) != null) {
-                context.prober.vouch(alive, address);
+            if (alive.incarnation() == 0) return; // incarnations start at 1
+            if (!verified && context.reapedNodes.get(alive.node(), alive.incarnation()) != null) {
+                context.prober.verifyAlive(alive, address);
                 return;
             }
             node = new Node(alive.node(), address, alive.meta(), versions);
             node.stateChangeNanos = context.now();
             context.nodes.add(node);
-            context.graveyard.forget(alive.node());
+            context.reapedNodes.remove(alive.node());
         }
         boolean reclaimed = false;
         if (!node.address.address().equals(address.address())) {
-            // The name of a dead node is free. By default the reference refuses it until the node is reaped.
+            // A dead node's name can be reclaimed at once. By default memberlist rejects that until the node is reaped.
             boolean dead = node.state == PushPull.State.DEAD && context.now() - node.stateChangeNanos > RECLAIM_NANOS;
             reclaimed = !self && (dead || node.state == PushPull.State.LEFT);
             if (!reclaimed) {
@@ -109,14 +108,13 @@ final class MergeRules {
             }
         }
         if (!reclaimed && (self ? alive.incarnation() < node.incarnation : alive.incarnation() <= node.incarnation)) {
-            if (node.state == PushPull.State.DEAD) context.prober.confront(node);
+            if (node.state == PushPull.State.DEAD) context.prober.challenge(node);
             return;
         }
         if (self) {
-            Versions known = node.versions;
             boolean same = alive.incarnation() == node.incarnation
                     && Objects.equals(orEmpty(alive.meta()), orEmpty(node.meta))
-                    && versions.bytes().equals(known.bytes()); // not equals(), which the JVM makes at each start
+                    && versions.equals(node.versions);
             if (!same) refute(node, alive.incarnation());
             return;
         }
@@ -128,20 +126,20 @@ final class MergeRules {
     }
 
     private void accept(
-            Node node, Message.Alive alive, NodeAddress address, Versions versions, @Nullable Runnable finished) {
+            Node node, Message.Alive alive, NodeAddress address, Versions versions, @Nullable Runnable onSent) {
         boolean suspected = endSuspicion(node);
-        Message.Alive repeated = new Message.Alive(
+        Message.Alive rebroadcast = new Message.Alive(
                 alive.incarnation(), alive.node(), address.ip(), address.port(), alive.meta(), alive.vsn());
-        context.outbox.broadcast(repeated, node.name, finished);
-        boolean back = node.isGone();
+        context.outbox.broadcast(rebroadcast, node.name, onSent);
+        boolean rejoined = node.isGone();
         boolean changed = !Objects.equals(orEmpty(node.meta), orEmpty(alive.meta()));
         node.incarnation = alive.incarnation();
         node.meta = alive.meta();
         node.versions = versions;
-        context.nodes.move(node, address);
-        context.nodes.turn(node, PushPull.State.ALIVE, context.now());
+        context.nodes.setAddress(node, address);
+        context.nodes.setState(node, PushPull.State.ALIVE, context.now());
         if (suspected) context.delegate.onRefuted(node);
-        if (back) context.delegate.onJoin(node);
+        if (rejoined) context.delegate.onJoin(node);
         else if (changed) context.members.onUpdate(node);
     }
 
@@ -159,11 +157,11 @@ final class MergeRules {
             dropped++;
             return;
         }
-        Suspicion running = node.suspicion;
-        if (running != null) {
-            if (!running.confirm(suspect.from())) return;
+        Suspicion existing = node.suspicion;
+        if (existing != null) {
+            if (!existing.confirm(suspect.from())) return;
             context.outbox.broadcast(suspect, node.name, null);
-            context.timers.set(new Timer.SuspicionExpiry(node.name), Math.max(context.now(), running.deadlineNanos()));
+            context.timers.set(new Timer.SuspicionExpiry(node.name), Math.max(context.now(), existing.deadlineNanos()));
             return;
         }
         if (node.state != PushPull.State.ALIVE) {
@@ -175,20 +173,20 @@ final class MergeRules {
             return;
         }
         context.outbox.broadcast(suspect, node.name, null);
-        context.nodes.turn(node, PushPull.State.SUSPECT, context.now());
+        context.nodes.setState(node, PushPull.State.SUSPECT, context.now());
         node.incarnation = suspect.incarnation();
         startSuspicion(node, suspect.from());
-        String note = suspect.from() + " got no answer from " + node.name;
-        context.delegate.onSuspected(node, evidence(node, Status.SUSPECT, suspect.from(), List.of(), 0, note));
+        String reason = suspect.from() + " received no ack from " + node.name;
+        context.delegate.onSuspected(node, evidence(node, Status.SUSPECT, suspect.from(), List.of(), 0, reason));
     }
 
-    private void startSuspicion(Node node, String accuser) {
+    private void startSuspicion(Node node, String reporter) {
         Timings timings = context.settings.timings;
         long min = Suspicion.minNanos(timings.suspicionMult(), context.nodes.size(), timings.probeNanos());
-        // Only living nodes can confirm. The reference counts dead ones too, and waits for them in vain.
+        // Only live nodes can confirm. memberlist also counts dead nodes and waits for confirmations that cannot come.
         int expected = timings.suspicionMult() - 2;
-        if (context.nodes.living() - 2 < expected) expected = 0;
-        Suspicion suspicion = new Suspicion(accuser, expected, min, min * timings.suspicionMaxMult(), context.now());
+        if (context.nodes.liveCount() - 2 < expected) expected = 0;
+        Suspicion suspicion = new Suspicion(reporter, expected, min, min * timings.suspicionMaxMult(), context.now());
         node.suspicion = suspicion;
         context.timers.set(new Timer.SuspicionExpiry(node.name), suspicion.deadlineNanos());
     }
@@ -215,26 +213,26 @@ final class MergeRules {
                 refute(node, dead.incarnation());
                 return;
             }
-            context.outbox.broadcast(dead, node.name, context.departure::leaveSent);
+            context.outbox.broadcast(dead, node.name, context.leaveCoordinator::leaveSent);
         } else context.outbox.broadcast(dead, node.name, null);
         Suspicion suspicion = node.suspicion;
         endSuspicion(node);
         node.incarnation = dead.incarnation();
         boolean left = dead.from().equals(dead.node());
-        context.nodes.turn(node, left ? PushPull.State.LEFT : PushPull.State.DEAD, context.now());
-        List<String> accusers = suspicion == null ? List.of() : suspicion.accusers();
-        String note = suspicion == null
+        context.nodes.setState(node, left ? PushPull.State.LEFT : PushPull.State.DEAD, context.now());
+        List<String> reporters = suspicion == null ? List.of() : suspicion.reporters();
+        String reason = suspicion == null
                 ? dead.from() + " declared " + node.name + " dead"
                 : "suspected for " + (context.now() - suspicion.startNanos()) / 1_000_000 + " ms by "
-                        + String.join(", ", accusers);
+                        + String.join(", ", reporters);
         Status status = left ? Status.LEFT : Status.FAILED;
         context.members.onLeave(
-                node, evidence(node, status, dead.from(), accusers, context.prober.healthScore(), note));
+                node, evidence(node, status, dead.from(), reporters, context.prober.healthScore(), reason));
     }
 
-    private Evidence evidence(Node node, Status status, String source, List<String> accusers, int health, String note) {
+    private Evidence evidence(Node node, Status status, String source, List<String> reporters, int health, String reason) {
         List<String> others =
-                accusers.stream().filter(each -> !each.equals(source)).toList();
+                reporters.stream().filter(reporter -> !reporter.equals(source)).toList();
         return new Evidence(
                 context.epochMillis(),
                 status,
@@ -245,10 +243,10 @@ final class MergeRules {
                 health,
                 null,
                 0,
-                note);
+                reason);
     }
 
-    /** Leaves: from now on we do not refute our own death. False if we left already. */
+    /** Broadcasts the local node's dead message and stops refuting. Returns false if it has already left. */
     boolean leave() {
         if (leaving) return false;
         leaving = true;
@@ -257,22 +255,22 @@ final class MergeRules {
         return true;
     }
 
-    /** The current announcement of this node. */
-    Message.Alive own() {
+    /** Returns the current alive message of the local node. */
+    Message.Alive localAlive() {
         Node self = context.nodes.get(context.settings.name);
-        return own(incarnation, self == null ? null : self.meta);
+        return localAlive(incarnation, self == null ? null : self.meta);
     }
 
-    /** Makes our next announcement beat incarnation {@code other}. */
-    void outbid(long other) {
+    /** Ensures that the next alive message has an incarnation above {@code other}. */
+    void supersede(long other) {
         if (other < MAX_INCARNATION) incarnation = Math.max(incarnation, other);
     }
 
-    private void refute(Node self, long accused) {
-        if (++incarnation <= accused) incarnation = accused + 1;
+    private void refute(Node self, long suspectedIncarnation) {
+        if (++incarnation <= suspectedIncarnation) incarnation = suspectedIncarnation + 1;
         if (incarnation >= MAX_INCARNATION) incarnation = MAX_INCARNATION;
         self.incarnation = incarnation;
-        context.prober.doubt(1);
-        context.outbox.broadcast(own(incarnation, self.meta), self.name, null);
+        context.prober.adjustHealthScore(1);
+        context.outbox.broadcast(localAlive(incarnation, self.meta), self.name, null);
     }
 }

@@ -20,12 +20,12 @@ final class Node {
     long incarnation;
     PushPull.State state = PushPull.State.DEAD;
     long stateChangeNanos;
-    long confrontedNanos = Long.MIN_VALUE / 2; // when we last sent it our verdict that it is dead
+    long lastChallengeNanos = Long.MIN_VALUE / 2; // when we last told this dead node to refute
 
     @Nullable
     Suspicion suspicion;
 
-    List<Observation> failedProbe = List.of(); // our last probe that nobody answered, by every path that it took
+    List<Observation> failedProbe = List.of(); // the attempts of our last failed probe
 
     Node(String name, NodeAddress address, @Nullable Bytes meta, Versions versions) {
         this.name = name;

@@ -15,20 +15,20 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** All known nodes, ourselves included, with their turns to be probed and to receive gossip. */
+/** All known nodes, including the local one, with the round-robin orders for probing and gossip. */
 final class NodeTable {
     private final Map<String, Node> nodes = new LinkedHashMap<>();
-    private final Map<Address, Integer> addresses = new LinkedHashMap<>(); // nodes at each address, in any state
-    private final List<Node> gone = new ArrayList<>(); // nodes that are dead or left
+    private final Map<Address, Integer> addresses = new LinkedHashMap<>(); // node count per address, in any state
+    private final List<Node> gone = new ArrayList<>(); // dead or left
     private final RandomGenerator random;
-    final Turns probes;
-    final Turns gossip;
-    private long turnover;
+    final RoundRobin probeOrder;
+    final RoundRobin gossipOrder;
+    private long churn;
 
     NodeTable(RandomGenerator random) {
         this.random = random;
-        this.probes = new Turns(random);
-        this.gossip = new Turns(random);
+        this.probeOrder = new RoundRobin(random);
+        this.gossipOrder = new RoundRobin(random);
     }
 
     @Nullable
@@ -48,68 +48,68 @@ final class NodeTable {
         nodes.put(node.name, node);
         if (node.isGone()) gone.add(node);
         addresses.merge(node.address.address(), 1, Integer::sum);
-        probes.add(node);
-        gossip.add(node);
+        probeOrder.add(node);
+        gossipOrder.add(node);
     }
 
-    /** Whether a node in any state has that address. */
-    boolean knows(Address address) {
+    /** Returns whether a node in any state has this address. */
+    boolean containsAddress(Address address) {
         return addresses.containsKey(address);
     }
 
-    void move(Node node, NodeAddress to) {
-        leave(node.address.address());
+    void setAddress(Node node, NodeAddress to) {
+        releaseAddress(node.address.address());
         node.address = to;
         addresses.merge(to.address(), 1, Integer::sum);
     }
 
-    void turn(Node node, PushPull.State to, long nowNanos) {
+    void setState(Node node, PushPull.State to, long nowNanos) {
         if (node.state == to) return;
-        boolean before = node.isGone();
+        boolean wasGone = node.isGone();
         node.state = to;
         node.stateChangeNanos = nowNanos;
-        if (before == node.isGone()) return;
-        turnover++;
-        if (before) gone.remove(node);
+        if (wasGone == node.isGone()) return;
+        churn++;
+        if (wasGone) gone.remove(node);
         else gone.add(node);
     }
 
-    /** How many nodes are neither dead nor left. */
-    int living() {
+    /** Returns the number of nodes that are alive or suspect. */
+    int liveCount() {
         return nodes.size() - gone.size();
     }
 
-    /** How many times a node came or went. */
-    long turnover() {
-        return turnover;
+    /** Returns the total number of joins and departures. */
+    long churn() {
+        return churn;
     }
 
-    private void leave(Address address) {
-        addresses.computeIfPresent(address, (at, count) -> count > 1 ? count - 1 : null);
+    private void releaseAddress(Address address) {
+        addresses.computeIfPresent(address, (key, count) -> count > 1 ? count - 1 : null);
     }
 
-    /** Removes nodes that are dead or left and pass {@code unwanted}. */
-    Set<Node> reap(Predicate<Node> unwanted) {
+    /** Removes and returns the dead or left nodes that match {@code expired}. */
+    Set<Node> reap(Predicate<Node> expired) {
         Set<Node> removed = new LinkedHashSet<>();
-        for (Node node : gone) if (unwanted.test(node)) removed.add(node);
+        for (Node node : gone) if (expired.test(node)) removed.add(node);
         if (removed.isEmpty()) return removed;
         gone.removeAll(removed);
-        probes.removeAll(removed);
-        gossip.removeAll(removed);
+        probeOrder.removeAll(removed);
+        gossipOrder.removeAll(removed);
         for (Node node : removed) {
             nodes.remove(node.name);
-            leave(node.address.address());
+            releaseAddress(node.address.address());
         }
         return removed;
     }
 
-    /** Up to {@code count} different nodes that pass {@code wanted}. */
-    List<Node> sample(int count, Predicate<Node> wanted) {
-        return probes.sample(count, wanted);
+    /** Returns up to {@code count} distinct random nodes that match {@code filter}. */
+    List<Node> sample(int count, Predicate<Node> filter) {
+        return probeOrder.sample(count, filter);
     }
 
-    /** As {@link #sample}, among nodes that are dead or left. */
-    List<Node> sampleGone(int count, Predicate<Node> wanted) {
-        return Turns.sample(gone, count, wanted, random);
+    /** Like {@link #sample}, but among the dead and left nodes. */
+    List<Node> sampleGone(int count, Predicate<Node> filter) {
+        return RoundRobin.sample(gone, count, filter, random);
     }
 }

@@ -5,7 +5,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Sends datagrams and fills them up with gossip. */
+/** Sends UDP packets and piggybacks gossip on them. */
 final class Outbox {
-    /** The most bytes in a packet, without its checksum and before compression. */
+    /** The maximum packet size, before compression and without the checksum. */
     static final int PACKET_BYTES = 1400;
 
     private static final int COMPOUND_HEADER_BYTES = 2;
@@ -24,10 +24,10 @@ final class Outbox {
     private final SerfContext context;
     private final PacketCodec codec;
     private final BroadcastQueue queue;
-    private final MsgPackWriter scratch = new MsgPackWriter(Dialect.GOSSIP);
+    private final MsgPackWriter scratch = new MsgPackWriter(Encoding.GOSSIP);
     private long fills;
-    private long datagrams;
-    private long bytes;
+    private long packetsSent;
+    private long bytesSent;
 
     Outbox(SerfContext context, PacketCodec codec) {
         this.context = context;
@@ -39,70 +39,70 @@ final class Outbox {
         return queue;
     }
 
-    long datagrams() {
-        return datagrams;
+    long packetsSent() {
+        return packetsSent;
     }
 
-    long bytes() {
-        return bytes;
+    long bytesSent() {
+        return bytesSent;
     }
 
-    static Bytes encoded(Message message) {
-        MsgPackWriter to = new MsgPackWriter(Dialect.GOSSIP);
+    static Bytes encode(Message message) {
+        MsgPackWriter to = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(message, to);
         return to.toBytes();
     }
 
-    /** Queues gossip about {@code name}. It replaces what is queued about that node. */
-    void broadcast(Message message, String name, @Nullable Runnable finished) {
-        queue.add(encoded(message), name, finished);
+    /** Queues a broadcast about node {@code name}, invalidating any queued one about the same node. */
+    void broadcast(Message message, String name, @Nullable Runnable onSent) {
+        queue.add(encode(message), name, onSent);
     }
 
     void send(Address to, Message message, boolean crc) {
-        send(to, List.of(encoded(message)), crc);
+        send(to, List.of(encode(message)), crc);
     }
 
-    /** Sends a message of Serf at once, in a packet of its own. */
+    /** Sends a Serf message immediately, in its own packet. */
     void sendUser(Address to, Bytes payload) {
         send(to, new Message.User(payload), false);
     }
 
     /**
-     * Sends one message with as much gossip as fits into the same packet. {@code n}: nodes in the table. An address that
-     * is none of theirs gets no gossip: it may be the forged source of a ping, and each copy sent there would be missing
-     * elsewhere.
+     * Sends a message with as much piggybacked gossip as fits; {@code n} is the cluster size. An unknown address gets
+     * no gossip: it may be a spoofed source, and the transmissions would be wasted.
      */
     void sendWithGossip(Address to, Message message, int n) {
-        Bytes first = encoded(message);
+        Bytes first = encode(message);
         List<Bytes> parts = new ArrayList<>();
         parts.add(first);
         int budget = PACKET_BYTES - first.size() - COMPOUND_HEADER_BYTES - codec.overheadBytes();
-        if (context.nodes.knows(to)) fill(to, n, null, budget, parts);
+        if (context.nodes.containsAddress(to)) fill(to, n, null, budget, parts);
         send(to, parts, false);
     }
 
-    private boolean any(Predicate<BroadcastQueue> such) {
-        return such.test(queue) || context.queues.stream().anyMatch(such);
+    private boolean anyQueue(Predicate<BroadcastQueue> predicate) {
+        return predicate.test(queue) || context.queues.stream().anyMatch(predicate);
     }
 
-    /** Whether gossip is waiting. */
     boolean hasGossip() {
-        return any(each -> each.size() > 0);
+        return anyQueue(candidate -> candidate.size() > 0);
     }
 
-    /** Whether any gossip is {@linkplain BroadcastQueue#isPressing pressing}, in a table of {@code n}. */
-    boolean isPressing(int n) {
-        return any(each -> each.isPressing(n));
+    /**
+     * Returns whether any queue has an {@linkplain BroadcastQueue#hasUrgent urgent} message in a cluster of {@code n}.
+     */
+    boolean hasUrgent(int n) {
+        return anyQueue(candidate -> candidate.hasUrgent(n));
     }
 
-    /** How many messages were ever queued. */
-    long added() {
-        long added = queue.added();
-        for (BroadcastQueue each : context.queues) added += each.added();
-        return added;
+    /** Returns the total number of messages ever queued. */
+    long totalQueued() {
+        long totalQueued = queue.totalQueued();
+        for (BroadcastQueue serfQueue : context.queues) totalQueued += serfQueue.totalQueued();
+        return totalQueued;
     }
 
-    /** Runs a round of gossip: sends each of {@code targets} the messages that are due. */
+    /** Runs a gossip round, sending one packet to each target. */
     void gossip(List<Node> targets, int n) {
         int budget = PACKET_BYTES - COMPOUND_HEADER_BYTES - codec.overheadBytes();
         for (Node target : targets) {
@@ -113,60 +113,59 @@ final class Outbox {
         }
     }
 
-    /** Sends a node that may be dead what the next target would get. The copies do not count as sent. */
-    void gossipAside(Node target) {
+    /** Sends a possibly dead node what the next target would get, without counting the transmissions. */
+    void gossipToDead(Node target) {
         int budget = PACKET_BYTES - COMPOUND_HEADER_BYTES - codec.overheadBytes();
         List<Bytes> parts = new ArrayList<>();
-        int used = queue.repeat(COMPOUND_PART_BYTES, budget, parts);
-        List<Bytes> fromAbove = new ArrayList<>();
-        for (BroadcastQueue each : context.queues)
-            used += each.repeat(COMPOUND_PART_BYTES + 1, budget - used, fromAbove);
-        for (Bytes message : fromAbove) parts.add(user(message));
+        int used = queue.peek(COMPOUND_PART_BYTES, budget, parts);
+        List<Bytes> serfMessages = new ArrayList<>();
+        for (BroadcastQueue serfQueue : context.queues)
+            used += serfQueue.peek(COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
+        for (Bytes message : serfMessages) parts.add(userMessage(message));
         if (!parts.isEmpty()) send(target.address.address(), parts, target.versions.protocolMax() >= 5);
     }
 
     /**
-     * Fills a packet. If the upper layer has messages, it may use half of each packet, and all of every other one,
-     * since a large message may need that. In the reference membership comes first: after a thousand joins it would
-     * fill all packets for a minute. Events would wait that long, and the death notice of a leaving node would overtake
-     * its intent.
+     * Fills a packet with gossip. Serf's messages may use half of each packet, and all of every second packet so that
+     * large ones fit. memberlist gives membership strict priority: after a thousand joins it would fill every packet
+     * for a minute, which delays events and lets a leaving node's dead message overtake its intent.
      */
-    private void fill(Address to, int n, @Nullable String reader, int budget, List<Bytes> parts) {
+    private void fill(Address to, int n, @Nullable String recipient, int budget, List<Bytes> parts) {
         if (budget <= 0) return;
-        int left = budget;
-        if (context.queues.stream().anyMatch(each -> each.size() > 0))
-            left -= fillFromAbove(to, n, (fills++ & 1) == 1 ? left : left / 2, parts);
-        queue.take(n, reader, COMPOUND_PART_BYTES, left, parts);
+        int remaining = budget;
+        if (context.queues.stream().anyMatch(serfQueue -> serfQueue.size() > 0))
+            remaining -= fillWithSerfMessages(to, n, (fills++ & 1) == 1 ? remaining : remaining / 2, parts);
+        queue.take(n, recipient, COMPOUND_PART_BYTES, remaining, parts);
     }
 
-    private int fillFromAbove(Address to, int n, int budget, List<Bytes> parts) {
-        List<Bytes> fromAbove = new ArrayList<>();
+    private int fillWithSerfMessages(Address to, int n, int budget, List<Bytes> parts) {
+        List<Bytes> serfMessages = new ArrayList<>();
         int used = 0;
-        for (BroadcastQueue each : context.queues)
-            used += each.take(n, context.delegate.skipped(to, each), COMPOUND_PART_BYTES + 1, budget - used, fromAbove);
-        for (Bytes message : fromAbove) parts.add(user(message));
+        for (BroadcastQueue serfQueue : context.queues)
+            used += serfQueue.take(n, context.delegate.broadcastsToSkip(to, serfQueue), COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
+        for (Bytes message : serfMessages) parts.add(userMessage(message));
         return used;
     }
 
-    private static Bytes user(Bytes payload) {
+    private static Bytes userMessage(Bytes payload) {
         byte[] message = new byte[1 + payload.size()];
         message[0] = Message.USER;
         System.arraycopy(payload.array(), 0, message, 1, payload.size());
         return Bytes.of(message);
     }
 
-    /** Sends parts in one packet, or in several if a compound cannot hold them all. */
+    /** Sends the parts in one packet, or in several if they exceed the limit of a compound message. */
     void send(Address to, List<Bytes> parts, boolean crc) {
         for (int from = 0; from < parts.size(); from += PacketCodec.MAX_PARTS) {
-            List<Bytes> some = parts.subList(from, Math.min(parts.size(), from + PacketCodec.MAX_PARTS));
+            List<Bytes> batch = parts.subList(from, Math.min(parts.size(), from + PacketCodec.MAX_PARTS));
             scratch.clear();
-            if (some.size() == 1) scratch.raw(some.get(0));
-            else PacketCodec.compound(some, scratch);
+            if (batch.size() == 1) scratch.raw(batch.get(0));
+            else PacketCodec.compound(batch, scratch);
             ByteBuffer out = context.effects.buffer(scratch.size() + 5 + codec.overheadBytes());
-            codec.seal(scratch.view(), crc, out);
+            codec.encode(scratch.view(), crc, out);
             context.effects.add(new Effect.SendDatagram(to, out.flip()));
-            datagrams++;
-            bytes += out.remaining();
+            packetsSent++;
+            bytesSent += out.remaining();
         }
     }
 }

@@ -14,21 +14,24 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Probes one node after the other, and pings nodes for others. Source: hashicorp/memberlist, state.go, probeNode. */
+/**
+ * Probes nodes in round-robin order and relays indirect pings for other nodes. Source: hashicorp/memberlist, state.go,
+ * probeNode.
+ */
 final class Prober {
-    /** Limit for open pings on behalf of others: a stranger must not make us remember more. */
+    /** Limit on outstanding indirect pings, which bounds the memory an attacker can consume. */
     private static final int MAX_FORWARDS = 4096;
 
-    private static final int MAX_VOUCHERS = 256;
+    private static final int MAX_VERIFICATIONS = 256;
 
     private static final class Probe {
         final Node target;
         final long seqNo;
         final long sentNanos;
         final long deadlineNanos;
-        final List<String> helpers = new ArrayList<>();
+        final List<String> relays = new ArrayList<>();
         boolean direct = true;
-        boolean streamTried;
+        boolean tcpFallbackSent;
         int expectedNacks;
         int nacks;
 
@@ -40,15 +43,15 @@ final class Prober {
         }
     }
 
-    /** A ping sent because {@code requester} asked for it. */
+    /** A ping sent on behalf of {@code requester}. */
     private record Forward(Address requester, long seqNo, boolean nack) {}
 
     private final SerfContext context;
     private final Map<Long, Forward> forwards = new LinkedHashMap<>();
-    private final Map<Long, Message.Alive> vouchers = new LinkedHashMap<>();
+    private final Map<Long, Message.Alive> verifications = new LinkedHashMap<>();
     private @Nullable Probe current;
     private boolean tickMissed;
-    private int score;
+    private int healthScore;
     private long seqNo;
 
     Prober(SerfContext context) {
@@ -56,15 +59,15 @@ final class Prober {
     }
 
     /**
-     * Changes this node's own health score (Dadgar et al., "Lifeguard", 2017, local health multiplier). 0 is healthy; a
-     * higher score makes this node wait longer before it accuses others.
+     * Adjusts the local health score (Dadgar et al., "Lifeguard", 2017, local health multiplier). 0 is healthy; a
+     * higher score lengthens the wait before this node suspects another.
      */
-    void doubt(int delta) {
-        score = Math.clamp(score + delta, 0, context.settings.timings.awarenessMax() - 1);
+    void adjustHealthScore(int delta) {
+        healthScore = Math.clamp(healthScore + delta, 0, context.settings.timings.awarenessMax() - 1);
     }
 
     int healthScore() {
-        return score;
+        return healthScore;
     }
 
     private long nextSeqNo() {
@@ -73,7 +76,8 @@ final class Prober {
     }
 
     /**
-     * A ping without our own address. The answer then goes to the datagram's source, and every probe saves 47 bytes.
+     * Creates a ping without source fields. The ack then goes to the packet's source address, which saves 47 bytes per
+     * probe.
      */
     private static Message.Ping ping(long seqNo, String node) {
         return new Message.Ping(seqNo, node, null, 0, "");
@@ -84,80 +88,80 @@ final class Prober {
             tickMissed = true;
             return;
         }
-        for (Node target : context.nodes.probes.next(1, node -> !context.isSelf(node.name) && !node.isGone()))
+        for (Node target : context.nodes.probeOrder.next(1, node -> !context.isSelf(node.name) && !node.isGone()))
             probe(target);
     }
 
     private void probe(Node target) {
         long now = context.now();
-        Probe probe = new Probe(target, nextSeqNo(), now, now + (score + 1) * context.settings.timings.probeNanos());
+        Probe probe = new Probe(target, nextSeqNo(), now, now + (healthScore + 1) * context.settings.timings.probeNanos());
         current = probe;
         Message.Ping ping = ping(probe.seqNo, target.name);
-        if (target.state == PushPull.State.SUSPECT) accuse(target, ping);
+        if (target.state == PushPull.State.SUSPECT) pingSuspect(target, ping);
         else context.outbox.sendWithGossip(target.address.address(), ping, context.nodes.size());
         context.timers.set(
                 Timer.Kind.PROBE_TIMEOUT.of(probe.seqNo), now + context.settings.timings.probeTimeoutNanos());
         context.timers.set(Timer.Kind.PROBE_END.of(probe.seqNo), probe.deadlineNanos);
     }
 
-    /** Sends the accusation before the ping, so that the answer brings the refutation along. */
-    private void accuse(Node target, Message.Ping ping) {
+    /** Sends a suspect message ahead of the ping, so that the refutation is piggybacked on the ack. */
+    private void pingSuspect(Node target, Message.Ping ping) {
         Message.Suspect suspect = new Message.Suspect(target.incarnation, target.name, context.settings.name);
-        List<Bytes> parts = List.of(Outbox.encoded(suspect), Outbox.encoded(ping));
+        List<Bytes> parts = List.of(Outbox.encode(suspect), Outbox.encode(ping));
         context.outbox.send(target.address.address(), parts, target.versions.protocolMax() >= 5);
     }
 
     /**
-     * Sends our verdict to a node that we think dead and others call alive, so that it can refute. After a partition
-     * some members have reaped that node, and accept it again as it is. Without the verdict it would never learn that
-     * others still think it dead.
+     * Sends a suspect message to a node that is dead here but gossiped as alive, so that it can refute. After a
+     * partition, members that have reaped the node accept it again unchanged, and it would otherwise never learn that
+     * others still consider it dead.
      */
-    void confront(Node dead) {
+    void challenge(Node dead) {
         long now = context.now();
-        if (now < dead.confrontedNanos + context.settings.timings.probeNanos()) return;
-        dead.confrontedNanos = now;
-        accuse(dead, ping(nextSeqNo(), dead.name));
+        if (now < dead.lastChallengeNanos + context.settings.timings.probeNanos()) return;
+        dead.lastChallengeNanos = now;
+        pingSuspect(dead, ping(nextSeqNo(), dead.name));
     }
 
-    /** No direct answer came in time: asks helpers, and tries a stream. */
-    void timedOut(long seqNo) {
+    /** Handles the timeout of the direct ping: sends indirect pings and a TCP fallback ping. */
+    void onDirectTimeout(long seqNo) {
         Probe probe = current;
         if (probe == null || probe.seqNo != seqNo) return;
         probe.direct = false;
         Node target = probe.target;
-        context.detail(() -> "Failed ping: " + target.name + " (timeout reached)");
-        List<Node> helpers = context.nodes.sample(
+        context.memberlistDebug(() -> "Failed ping: " + target.name + " (timeout reached)");
+        List<Node> relays = context.nodes.sample(
                 context.settings.timings.indirectChecks(),
                 node -> node.state == PushPull.State.ALIVE && node != target && !context.isSelf(node.name));
-        for (Node helper : helpers) {
-            boolean nack = helper.versions.protocolMax() >= 4;
+        for (Node relay : relays) {
+            boolean nack = relay.versions.protocolMax() >= 4;
             if (nack) probe.expectedNacks++;
-            probe.helpers.add(helper.name);
-            NodeAddress own = context.settings.address;
+            probe.relays.add(relay.name);
+            NodeAddress local = context.settings.address;
             Message.IndirectPing request = new Message.IndirectPing(
                     seqNo,
                     target.address.ip(),
                     target.address.port(),
                     target.name,
                     nack,
-                    own.ip(),
-                    own.port(),
+                    local.ip(),
+                    local.port(),
                     context.settings.name);
-            context.outbox.sendWithGossip(helper.address.address(), request, context.nodes.size());
+            context.outbox.sendWithGossip(relay.address.address(), request, context.nodes.size());
         }
         if (target.versions.protocolMax() >= 3 && probe.deadlineNanos > context.now()) {
-            probe.streamTried = true;
-            context.exchanger.ping(target, seqNo, probe.deadlineNanos - context.now());
+            probe.tcpFallbackSent = true;
+            context.streams.ping(target, seqNo, probe.deadlineNanos - context.now());
         }
     }
 
-    /** No answer came within the interval. */
-    void ended(long seqNo) {
+    /** Handles the end of the probe interval without an ack. */
+    void onProbeDeadline(long seqNo) {
         Probe probe = current;
         if (probe == null || probe.seqNo != seqNo) return;
         current = null;
-        if (probe.expectedNacks > 0) doubt(probe.expectedNacks - Math.min(probe.nacks, probe.expectedNacks));
-        else doubt(1);
+        if (probe.expectedNacks > 0) adjustHealthScore(probe.expectedNacks - Math.min(probe.nacks, probe.expectedNacks));
+        else adjustHealthScore(1);
         Node target = probe.target;
         target.failedProbe = observations(probe);
         if (context.nodes.get(target.name) == target)
@@ -165,24 +169,24 @@ final class Prober {
         tickIfMissed();
     }
 
-    /** We know how many helpers got no answer either, but not which. */
+    /** Returns the evidence of a failed probe. Nacks are anonymous, so only their number is known. */
     private List<Observation> observations(Probe probe) {
-        long took = context.now() - probe.sentNanos;
-        List<Observation> all = new ArrayList<>();
-        all.add(new Observation(context.settings.name, Path.DATAGRAM, "", Outcome.TIMEOUT, probe.sentNanos, took));
-        Outcome outcome = probe.nacks == probe.helpers.size() ? Outcome.NACK : Outcome.TIMEOUT;
-        for (String helper : probe.helpers)
-            all.add(new Observation(context.settings.name, Path.RELAY, helper, outcome, probe.sentNanos, took));
-        if (probe.streamTried)
-            all.add(new Observation(context.settings.name, Path.STREAM, "", Outcome.TIMEOUT, probe.sentNanos, took));
-        return all;
+        long elapsed = context.now() - probe.sentNanos;
+        List<Observation> observations = new ArrayList<>();
+        observations.add(new Observation(context.settings.name, Path.DATAGRAM, "", Outcome.TIMEOUT, probe.sentNanos, elapsed));
+        Outcome outcome = probe.nacks == probe.relays.size() ? Outcome.NACK : Outcome.TIMEOUT;
+        for (String relay : probe.relays)
+            observations.add(new Observation(context.settings.name, Path.RELAY, relay, outcome, probe.sentNanos, elapsed));
+        if (probe.tcpFallbackSent)
+            observations.add(new Observation(context.settings.name, Path.STREAM, "", Outcome.TIMEOUT, probe.sentNanos, elapsed));
+        return observations;
     }
 
     private void succeeded(Probe probe) {
         current = null;
         context.timers.cancel(Timer.Kind.PROBE_TIMEOUT.of(probe.seqNo));
         context.timers.cancel(Timer.Kind.PROBE_END.of(probe.seqNo));
-        doubt(-1);
+        adjustHealthScore(-1);
         tickIfMissed();
     }
 
@@ -192,17 +196,17 @@ final class Prober {
         tick();
     }
 
-    /** The target answered over a stream although datagrams failed. */
-    void streamAnswered(long seqNo) {
+    /** Handles an ack to the TCP fallback ping. */
+    void onTcpAck(long seqNo) {
         Probe probe = current;
         if (probe == null || probe.seqNo != seqNo) return;
-        context.warnBelow("Was able to connect to " + probe.target.name
+        context.memberlistWarn("Was able to connect to " + probe.target.name
                 + " over TCP but UDP probes failed, network may be misconfigured");
         succeeded(probe);
     }
 
-    /** Drops the running probe. This node did not run for a while, so the probe says nothing about its target. */
-    void abandon() {
+    /** Cancels the current probe after a local pause, since its outcome says nothing about the target. */
+    void cancel() {
         Probe probe = current;
         if (probe == null) return;
         current = null;
@@ -218,8 +222,8 @@ final class Prober {
     }
 
     private static Address source(@Nullable Bytes ip, int port, Address from) {
-        NodeAddress named = port == 0 ? null : NodeAddress.of(ip, port);
-        return named == null ? from : named.address();
+        NodeAddress explicit = port == 0 ? null : NodeAddress.of(ip, port);
+        return explicit == null ? from : explicit.address();
     }
 
     void onIndirectPing(Message.IndirectPing request, Address from) {
@@ -234,8 +238,8 @@ final class Prober {
         context.outbox.sendWithGossip(target.address(), ping(seq, request.node()), context.nodes.size());
     }
 
-    void forwardTimedOut(long seq) {
-        vouchers.remove(seq);
+    void onForwardTimeout(long seq) {
+        verifications.remove(seq);
         Forward forward = forwards.remove(seq);
         if (forward != null && forward.nack)
             context.outbox.sendWithGossip(forward.requester, new Message.Nack(forward.seqNo), context.nodes.size());
@@ -244,7 +248,7 @@ final class Prober {
     void onAck(Message.Ack ack) {
         Probe probe = current;
         if (probe != null && probe.seqNo == ack.seqNo()) {
-            if (probe.direct) context.delegate.onPong(probe.target, context.now() - probe.sentNanos, ack.payload());
+            if (probe.direct) context.delegate.onPingComplete(probe.target, context.now() - probe.sentNanos, ack.payload());
             succeeded(probe);
             return;
         }
@@ -255,10 +259,10 @@ final class Prober {
                     forward.requester, new Message.Ack(forward.seqNo, null), context.nodes.size());
             return;
         }
-        Message.Alive vouched = vouchers.remove(ack.seqNo());
-        if (vouched != null) {
+        Message.Alive verified = verifications.remove(ack.seqNo());
+        if (verified != null) {
             context.timers.cancel(Timer.Kind.FORWARD_TIMEOUT.of(ack.seqNo()));
-            context.rules.alive(vouched, true);
+            context.rules.alive(verified, true);
         }
     }
 
@@ -267,12 +271,12 @@ final class Prober {
         if (probe != null && probe.seqNo == nack.seqNo()) probe.nacks++;
     }
 
-    /** Pings a node that was reaped and that others call alive. */
-    void vouch(Message.Alive alive, NodeAddress address) {
-        if (vouchers.size() >= MAX_VOUCHERS) return;
-        for (Message.Alive open : vouchers.values()) if (open.node().equals(alive.node())) return;
+    /** Pings a reaped node that is gossiped as alive, to verify that it is. */
+    void verifyAlive(Message.Alive alive, NodeAddress address) {
+        if (verifications.size() >= MAX_VERIFICATIONS) return;
+        for (Message.Alive pending : verifications.values()) if (pending.node().equals(alive.node())) return;
         long seq = nextSeqNo();
-        vouchers.put(seq, alive);
+        verifications.put(seq, alive);
         context.timers.set(
                 Timer.Kind.FORWARD_TIMEOUT.of(seq), context.now() + context.settings.timings.probeTimeoutNanos());
         context.outbox.send(address.address(), ping(seq, alive.node()), false);

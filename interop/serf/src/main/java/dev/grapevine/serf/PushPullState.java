@@ -1,5 +1,6 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.serf.msgpack.MaxEntries;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.util.List;
 import java.util.Map;
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serf's part of a push/pull. Source: hashicorp/serf, serf/messages.go, messagePushPull.
  *
- * @param statusLTimes Lamport time of the last intent about each known member, {@code 0} for none
- * @param events the event buffer; the reference sends all 512 slots, most of them empty
+ * @param statusLTimes the Lamport time of the last intent for each known member, {@code 0} if none
+ * @param events the event buffer; Serf sends all 512 slots, most of them empty
  */
 public record PushPullState(
         long lTime,
@@ -18,13 +19,16 @@ public record PushPullState(
         long queryLTime,
         Map<String, Long> statusLTimes,
         List<String> leftMembers,
-        List<Slot> events)
+        @MaxEntries(PushPullState.MAX_EVENTS) List<Slot> events)
         implements SerfMessage {
-    public record Slot(long lTime, List<Recorded> events) {}
+    /** Twice the size of Serf's event buffer. Keeps a peer from making us allocate an object per byte it sends. */
+    static final int MAX_EVENTS = 1024;
 
-    public record Recorded(String name, @Nullable Bytes payload) {}
+    public record Slot(long lTime, @MaxEntries(PushPullState.MAX_EVENTS) List<BufferedEvent> events) {}
 
-    /** Peers may leave out empty collections. */
+    public record BufferedEvent(String name, @Nullable Bytes payload) {}
+
+    /** Replaces the empty collections that peers may omit. */
     public PushPullState {
         statusLTimes = Objects.requireNonNullElse(statusLTimes, Map.of());
         leftMembers = Objects.requireNonNullElse(leftMembers, List.of());

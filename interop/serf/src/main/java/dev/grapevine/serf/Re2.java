@@ -5,12 +5,11 @@ import com.google.re2j.PatternSyntaxException;
 import java.util.function.BooleanSupplier;
 
 /**
- * A regular expression in the syntax of Go, which real Serf agents use for their filters. Peers send such expressions,
- * so this class refuses those that would take much time or memory: matching takes time in proportion to the size of the
- * compiled program times the length of the text.
+ * A regular expression in RE2 syntax, as used by Serf's filters. Expressions come from peers, so expensive ones are
+ * rejected: matching time is proportional to the size of the compiled program times the input length.
  */
 public final class Re2 {
-    /** The whole filter of a query has to fit into 1024 bytes, so no real expression is longer. */
+    /** A whole query must fit in 1024 bytes, so no legitimate expression is longer. */
     static final int MAX_LENGTH = 1024;
 
     static final int MAX_PROGRAM = 20_000;
@@ -26,37 +25,37 @@ public final class Re2 {
         if (expression.length() > MAX_LENGTH) throw tooLarge();
         try {
             pattern = Pattern.compile(expression);
-        } catch (PatternSyntaxException malformed) {
-            throw new IllegalArgumentException(malformed.getMessage(), malformed);
-        } catch (StackOverflowError deep) {
+        } catch (PatternSyntaxException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        } catch (StackOverflowError e) {
             throw tooLarge();
         }
         if (pattern.programSize() > MAX_PROGRAM) throw tooLarge();
     }
 
     /**
-     * Whether some part of {@code text} matches.
+     * Returns whether any part of {@code text} matches.
      *
-     * @throws IllegalArgumentException if the expression nests too deeply to be matched
+     * @throws IllegalArgumentException if the expression is nested too deeply
      */
     public boolean find(String text) {
         return guarded(() -> pattern.matcher(text).find());
     }
 
     /**
-     * Whether {@code text} as a whole matches.
+     * Returns whether the entire {@code text} matches.
      *
-     * @throws IllegalArgumentException if the expression nests too deeply to be matched
+     * @throws IllegalArgumentException if the expression is nested too deeply
      */
     public boolean matches(String text) {
         return guarded(() -> pattern.matches(text));
     }
 
-    /** The library recurses over steps that consume nothing, so the expression decides how deep the stack gets. */
+    /** RE2/J recurses over empty transitions, so the expression determines the stack depth. */
     private static boolean guarded(BooleanSupplier match) {
         try {
             return match.getAsBoolean();
-        } catch (StackOverflowError deep) {
+        } catch (StackOverflowError e) {
             throw tooLarge();
         }
     }

@@ -8,63 +8,62 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of the application to a {@link SerfMachine}. The machine answers each command once, with the type that its
- * Javadoc names, or refuses it in the words of the reference agent.
+ * A command for a {@link SerfMachine}. Each command completes exactly once, either with the result type named in its
+ * Javadoc or with the error message that Serf would return.
  */
 public sealed interface SerfCommand extends Command {
-    /** The answer to a command without a result. */
+    /** The result of a command that returns no value. */
     enum Done {
         /** The command succeeded. */
         DONE
     }
 
     /**
-     * Joins a cluster. Answered with {@link Joined} if at least one target was reached, else refused.
+     * Joins a cluster. Returns {@link Joined} if at least one target was reached, and fails otherwise.
      *
      * @param targets {@code host}, {@code host:port} or {@code name/host:port}
-     * @param ignoreOld whether user events from before the join are dropped
+     * @param ignoreOld whether to ignore user events from before the join
      */
     record Join(List<String> targets, boolean ignoreOld) implements SerfCommand {}
 
-    /** How many addresses were reached, and the errors of the others. */
+    /** The number of addresses reached, and the errors for the others. */
     record Joined(int reached, List<String> failures) {}
 
     /**
-     * Leaves for good. Answered with {@link Done} when the announcement has been sent and the propagation delay is
-     * over. The machine answers probes until then and stays silent afterwards.
+     * Leaves gracefully. Returns {@link Done} after the leave has been broadcast and the propagation delay has passed.
+     * The machine answers probes until then and is silent afterwards.
      */
     record Leave() implements SerfCommand {}
 
     /**
-     * Declares that a failed member left. Answered with {@link Done}, also for an unknown name.
+     * Marks a failed member as left. Returns {@link Done}, even for an unknown name.
      *
-     * @param prune whether the member is forgotten too
+     * @param prune whether to also remove the member from the list
      */
     record ForceLeave(String node, boolean prune) implements SerfCommand {}
 
     /**
-     * Replaces all our tags. Answered with {@link Done} once the change has been sent or the broadcast timeout is over;
-     * refused if the tags would take more than 512 bytes.
+     * Replaces the local tags. Returns {@link Done} once the change has been broadcast or the broadcast has timed out.
+     * Fails if the encoded tags exceed 512 bytes.
      */
     record SetTags(Map<String, String> tags) implements SerfCommand {}
 
     /**
-     * Sends a user event to all members. Answered with the event's Lamport time (a {@link Long}); refused if the event
-     * is too large.
+     * Broadcasts a user event. Returns its Lamport time as a {@link Long}, or fails if it is too large.
      *
-     * @param coalesce whether receivers may keep only the newest event of this name
+     * @param coalesce whether receivers may keep only the newest event with this name
      */
     record SendUserEvent(String name, @Nullable Bytes payload, boolean coalesce) implements SerfCommand {}
 
     /**
-     * Sends a query to all members. Answered at once with {@link QueryStarted}; acks and responses follow as events
-     * until {@link SerfEvent.QueryDone}.
+     * Broadcasts a query. Returns {@link QueryStarted} immediately; acks and responses follow as events until {@link
+     * SerfEvent.QueryDone}.
      *
-     * @param filterNodes only these nodes answer; empty for all
-     * @param filterTags only nodes whose tags match these regular expressions (RE2) answer; empty for all
-     * @param relayFactor copies of each answer sent through other members, {@code 0..255}
-     * @param timeoutNanos how long answers are collected, nanoseconds; {@code 0} for the default of the cluster's size
-     * @param id for the {@link QueryKey}: a random number {@code > 0} of 31 bits, or 0 to have the machine draw one
+     * @param filterNodes the nodes that should respond; empty for all
+     * @param filterTags RE2 expressions that a node's tags must match; empty for all
+     * @param relayFactor the number of copies of each response relayed through other members, {@code 0..255}
+     * @param timeoutNanos how long to collect responses; {@code 0} for a default based on the cluster size
+     * @param id the {@link QueryKey} id: a positive random 31-bit number, or 0 to let the machine choose
      */
     record Query(
             String name,
@@ -76,7 +75,7 @@ public sealed interface SerfCommand extends Command {
             long timeoutNanos,
             long id)
             implements SerfCommand {
-        /** A query whose id the machine draws. */
+        /** Creates a query whose id the machine chooses. */
         public Query(
                 String name,
                 @Nullable Bytes payload,
@@ -92,7 +91,7 @@ public sealed interface SerfCommand extends Command {
             return new Query(name, payload, filterNodes, filterTags, requestAck, relayFactor, timeoutNanos, id);
         }
 
-        /** A query to all members, without acks, with the default timeout. */
+        /** Returns an unfiltered query without acks and with the default timeout. */
         public static Query toAll(String name, @Nullable Bytes payload) {
             return new Query(name, payload, List.of(), Map.of(), false, 0, 0);
         }
@@ -101,37 +100,37 @@ public sealed interface SerfCommand extends Command {
     /**
      * The query has been sent.
      *
-     * @param deadlineNanos when {@link SerfEvent.QueryDone} follows, nanoseconds since this machine was started
+     * @param deadlineNanos the time of {@link SerfEvent.QueryDone}, in nanoseconds since the machine started
      */
     record QueryStarted(QueryKey key, long deadlineNanos) {}
 
     /**
-     * Answers a query that arrived as {@link SerfEvent.QueryReceived}. Answered with {@link Done}; refused when it is
-     * too large, late, or the second one.
+     * Responds to a {@link SerfEvent.QueryReceived}. Returns {@link Done}, or fails if the response is too large, late
+     * or a duplicate.
      */
     record Respond(QueryKey key, @Nullable Bytes payload) implements SerfCommand {}
 
-    /** Adds a key to every node's ring. Answered with {@link KeyResult}. */
+    /** Adds a key to every node's keyring. Returns {@link KeyResult}. */
     record InstallKey(Bytes key) implements SerfCommand {}
 
-    /** Makes every node encrypt with this key. Answered with {@link KeyResult}. */
+    /** Makes a key the primary key on every node. Returns {@link KeyResult}. */
     record UseKey(Bytes key) implements SerfCommand {}
 
-    /** Removes a key from every node's ring. Answered with {@link KeyResult}. */
+    /** Removes a key from every node's keyring. Returns {@link KeyResult}. */
     record RemoveKey(Bytes key) implements SerfCommand {}
 
-    /** Asks every node for its ring. Answered with {@link KeyResult}. */
+    /** Lists the keys of every node. Returns {@link KeyResult}. */
     record ListKeys() implements SerfCommand {}
 
     /**
-     * The nodes' answers to a key command.
+     * The aggregated responses to a key command.
      *
-     * @param messages errors and notes of single nodes, by node
-     * @param numNodes members asked
-     * @param numErr how many failed
-     * @param numResp how many answered
-     * @param keys how many nodes have each key (base64)
-     * @param error the reference's summary; null when all succeeded
+     * @param messages errors and warnings by node
+     * @param numNodes the number of members queried
+     * @param numErr the number that reported an error
+     * @param numResp the number that responded
+     * @param keys the number of nodes that have each key (base64)
+     * @param error Serf's error summary; null if all nodes succeeded
      */
     record KeyResult(
             Map<String, String> messages,
@@ -142,22 +141,22 @@ public sealed interface SerfCommand extends Command {
             @Nullable String error) {}
 
     /**
-     * Reports that the keyring of {@link SerfEvent.KeyringChanged} has been stored. Answered with {@link Done}.
+     * Reports the outcome of persisting the keyring after {@link SerfEvent.KeyringChanged}. Returns {@link Done}.
      *
-     * @param change the event's number
-     * @param error why storing failed; null if it succeeded
+     * @param change the sequence number from the event
+     * @param error the write error; null on success
      */
     record KeyringStored(long change, @Nullable String error) implements SerfCommand {}
 
-    /** Answered with a {@code List<SerfMember>}, ourselves included, in the order in which they became known. */
+    /** Returns a {@code List<SerfMember>}, including the local node, in order of discovery. */
     record Members() implements SerfCommand {}
 
-    /** Answered with {@link SerfStats}. */
+    /** Returns {@link SerfStats}. */
     record Stats() implements SerfCommand {}
 
-    /** Answered with {@link Located}. */
+    /** Returns {@link CoordinateResult}. */
     record GetCoordinate(String node) implements SerfCommand {}
 
-    /** A node's coordinate; null if none is known. */
-    record Located(@Nullable Coordinate coordinate) {}
+    /** A node's coordinate; null if unknown. */
+    record CoordinateResult(@Nullable Coordinate coordinate) {}
 }

@@ -7,20 +7,20 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.Versions;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** Everything that belongs to one node: settings, the input being handled, clocks, queues and timers, and the parts that share them. */
+/** The shared state of one node: settings, the current input, clocks, queues, timers and the protocol components. */
 final class SerfContext {
     final SerfSettings settings;
     final RandomGenerator random;
-    Effects effects = new Effects(); // of the input being handled
+    Effects effects = new Effects(); // for the current input
     final Keyring keyring;
     final Timers<Timer> timers = new Timers<>();
     final LamportClock memberClock = new LamportClock();
@@ -29,33 +29,33 @@ final class SerfContext {
     final BroadcastQueue intentQueue;
     final BroadcastQueue queryQueue;
     final BroadcastQueue eventQueue;
-    final List<BroadcastQueue> queues; // the most urgent first
+    final List<BroadcastQueue> queues; // highest priority first
     private long nowNanos;
-    private long bornMillis; // when the machine was started, by the wall clock
+    private long startEpochMillis; // wall-clock time at which the machine started
 
-    // memberlist, the lower layer
+    // memberlist layer
     final Versions versions;
     final NodeTable nodes;
-    final Graveyard graveyard = new Graveyard();
-    final Chores chores = new Chores();
+    final ReapedNodes reapedNodes = new ReapedNodes();
+    final IncrementalTasks tasks = new IncrementalTasks();
     final Outbox outbox;
     final Memberlist memberlist;
     final MergeRules rules = new MergeRules(this);
     final Prober prober = new Prober(this);
-    final Exchanger exchanger;
-    final Strangers strangers = new Strangers(this);
+    final StreamHandler streams;
+    final UnknownSenders unknownSenders = new UnknownSenders(this);
 
-    // Serf
-    final SnapshotLines snapshot;
+    // Serf layer
+    final Snapshotter snapshotter;
     final Coalescer coalescer = new Coalescer(this);
     final MemberTable members = new MemberTable(this);
-    final UserEvents events;
+    final UserEventHandler events;
     final SerfDelegate delegate;
-    final Queries queries;
-    final KeyQueries keyQueries = new KeyQueries(this);
-    final Conflicts conflicts = new Conflicts(this);
+    final QueryHandler queries;
+    final KeyManager keyManager = new KeyManager(this);
+    final NameConflictResolver conflicts = new NameConflictResolver(this);
     final Joiner joiner = new Joiner(this);
-    final Departure departure = new Departure(this);
+    final LeaveCoordinator leaveCoordinator = new LeaveCoordinator(this);
 
     SerfContext(SerfSettings settings, RandomGenerator random) {
         this.settings = settings;
@@ -72,43 +72,43 @@ final class SerfContext {
         memberClock.witness(settings.snapshot.clock());
         eventClock.witness(settings.snapshot.eventClock());
         queryClock.witness(settings.snapshot.queryClock());
-        this.snapshot = new SnapshotLines(this);
-        this.events = new UserEvents(this);
-        this.queries = new Queries(this);
+        this.snapshotter = new Snapshotter(this);
+        this.events = new UserEventHandler(this);
+        this.queries = new QueryHandler(this);
         this.delegate = new SerfDelegate(this);
-        Wire wire = new Wire(Bytes.utf8(settings.label), settings.compression, 1);
-        Sealer sealer = new Sealer(keyring, random);
-        PacketCodec packets = new PacketCodec(wire, sealer);
+        WireSettings wire = new WireSettings(Bytes.utf8(settings.label), settings.compression, 1);
+        Encryptor encryptor = new Encryptor(keyring, random);
+        PacketCodec packets = new PacketCodec(wire, encryptor);
         this.versions = Versions.serf(settings.protocol);
         this.nodes = new NodeTable(random);
         this.outbox = new Outbox(this, packets);
         this.memberlist = new Memberlist(this, packets);
-        this.exchanger = new Exchanger(this, new StreamCodec(wire, sealer));
+        this.streams = new StreamHandler(this, new StreamCodec(wire, encryptor));
     }
 
-    /** Begins to handle an input. */
+    /** Starts handling an input. */
     void begin(long nowNanos, Effects effects) {
         this.nowNanos = nowNanos;
         this.effects = effects;
     }
 
-    /** Nanoseconds since the machine was started. */
+    /** Returns the nanoseconds since the machine started. */
     long now() {
         return nowNanos;
     }
 
-    /** A moment within the next {@code nanos}, so that nodes started together do not act together. */
-    long soon(long nanos) {
+    /** Returns a random time within the next {@code nanos}, so that nodes started together do not act in lockstep. */
+    long jittered(long nanos) {
         return nowNanos + random.nextLong(nanos);
     }
 
-    /** Takes the wall clock's time at this moment. */
+    /** Synchronizes with the wall clock. */
     void setClock(long epochMillis) {
-        bornMillis = epochMillis - nowNanos / 1_000_000;
+        startEpochMillis = epochMillis - nowNanos / 1_000_000;
     }
 
     long epochMillis() {
-        return bornMillis + nowNanos / 1_000_000;
+        return startEpochMillis + nowNanos / 1_000_000;
     }
 
     boolean isSelf(String name) {
@@ -119,48 +119,48 @@ final class SerfContext {
         effects.add(new Effect.Publish(event));
     }
 
-    void notice(SerfEvent.Severity severity, String source, String text) {
-        publish(new SerfEvent.Notice(severity, source, text));
+    void log(SerfEvent.LogLevel severity, String source, String message) {
+        publish(new SerfEvent.LogMessage(severity, source, message));
     }
 
-    void warn(String text) {
-        notice(SerfEvent.Severity.WARN, "serf", text);
+    void warn(String message) {
+        log(SerfEvent.LogLevel.WARN, "serf", message);
     }
 
-    void info(String text) {
-        notice(SerfEvent.Severity.INFO, "serf", text);
+    void info(String message) {
+        log(SerfEvent.LogLevel.INFO, "serf", message);
     }
 
-    /** Warns in the name of the lower layer. */
-    void warnBelow(String text) {
-        notice(SerfEvent.Severity.WARN, "memberlist", text);
+    /** Logs a warning with the source {@code memberlist}. */
+    void memberlistWarn(String message) {
+        log(SerfEvent.LogLevel.WARN, "memberlist", message);
     }
 
-    /** Publishes a detail for the debug log of the lower layer. The text is made only if that is on. */
-    void detail(Supplier<String> text) {
-        if (settings.tellDetails) notice(SerfEvent.Severity.DEBUG, "memberlist", text.get());
+    /** Logs a debug message with the source {@code memberlist}. The message is only built if debug logging is on. */
+    void memberlistDebug(Supplier<String> message) {
+        if (settings.debugLogging) log(SerfEvent.LogLevel.DEBUG, "memberlist", message.get());
     }
 
-    void answer(long id, Object result) {
+    void complete(long id, Object result) {
         effects.add(new Effect.Answer(id, result));
     }
 
-    void refuse(long id, String reason) {
+    void reject(long id, String reason) {
         effects.add(new Effect.Refuse(id, reason));
     }
 
     /**
-     * Announces that this node is a member, at a Lamport time {@code ahead} of our clock. That clock has passed every
-     * intent about us, so this one wins.
+     * Broadcasts a join intent with a Lamport time {@code offset} ahead of the local clock. The clock has witnessed
+     * every intent about this node, so the new intent supersedes them.
      */
-    void announceJoin(long ahead) {
-        SerfMessage.Join join = new SerfMessage.Join(memberClock.time() + ahead, settings.name);
-        members.joinIntent(join);
-        intentQueue.add(join.encoded(), null, null);
+    void broadcastJoin(long offset) {
+        SerfMessage.Join join = new SerfMessage.Join(memberClock.time() + offset, settings.name);
+        members.onJoinIntent(join);
+        intentQueue.add(join.encode(), null, null);
     }
 
-    /** Evidence that needed no probe. */
-    Evidence evidence(Status status, long incarnation, String source, String note) {
-        return new Evidence(epochMillis(), status, incarnation, source, List.of(), List.of(), 0, null, 0, note);
+    /** Creates evidence without probe observations. */
+    Evidence evidence(Status status, long incarnation, String source, String reason) {
+        return new Evidence(epochMillis(), status, incarnation, source, List.of(), List.of(), 0, null, 0, reason);
     }
 }

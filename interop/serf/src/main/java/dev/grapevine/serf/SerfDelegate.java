@@ -19,52 +19,52 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects Serf to memberlist: provides what memberlist sends, and handles what it receives. Source: hashicorp/serf,
- * serf/delegate.go and its siblings.
+ * Connects Serf to memberlist: supplies the data that memberlist sends and handles what it receives. Source:
+ * hashicorp/serf, serf/delegate.go and the other delegates.
  */
 final class SerfDelegate {
-    /** Any peer can invent members, and each takes memory for a day. */
+    /** Any peer can make up members, and each one is retained for a day. */
     static final int MAX_MEMBERS = 100_000;
 
     static final int MAX_DEPTH = 4096;
     private static final int WARN_DEPTH = 128;
-    private static final int NEWCOMER_ROUNDS = 5;
+    private static final int NEW_MEMBER_ROUNDS = 5;
 
     private final SerfContext context;
     private final Vivaldi vivaldi;
     private final Map<String, Coordinate> coordinates = new LinkedHashMap<>();
-    private final Map<Address, Newcomer> newcomers = new LinkedHashMap<>(); // oldest first
-    private final AckCoordinates ackCoordinates = new AckCoordinates();
+    private final Map<Address, NewMember> newMembers = new LinkedHashMap<>(); // oldest first
+    private final CoordinateThrottle coordinateThrottle = new CoordinateThrottle();
 
     /**
-     * A member that has just appeared. It may still be reading the answer to its join, which says what events are too
-     * old for it. Until then it would take old events for new ones, so it receives none.
+     * A member that has just joined. It may still be reading the join response, which tells it which events to ignore
+     * as old. Until then it would treat old events as new, so they are not gossiped to it.
      *
-     * @param oldEvents how many events had been queued before
+     * @param oldEvents the number of events queued before it joined
      */
-    private record Newcomer(long oldEvents, long untilNanos) {}
+    private record NewMember(long oldEvents, long untilNanos) {}
 
     SerfDelegate(SerfContext context) {
         this.context = context;
         this.vivaldi = new Vivaldi(context.random);
     }
 
-    long skipped(Address to, BroadcastQueue queue) {
-        Newcomer newcomer = queue == context.eventQueue ? newcomers.get(to) : null;
-        return newcomer != null && context.now() < newcomer.untilNanos ? newcomer.oldEvents : 0;
+    long broadcastsToSkip(Address to, BroadcastQueue queue) {
+        NewMember newMember = queue == context.eventQueue ? newMembers.get(to) : null;
+        return newMember != null && context.now() < newMember.untilNanos ? newMember.oldEvents : 0;
     }
 
     Bytes localState(boolean join) {
         Map<String, Long> statusLTimes = new LinkedHashMap<>();
         List<String> left = new ArrayList<>();
         for (MemberTable.Entry entry : context.members.all()) {
-            // A peer reads these times as those of join intents. Given the time of a departure whose intent is still on
-            // its way, the peer would drop that intent, and report a failure when the member goes.
+            // Peers treat these times as join intents. With the time of a leave intent that is still in flight, a peer
+            // would drop that intent and later report a failure.
             boolean leaving = entry.status == MemberStatus.LEAVING;
             statusLTimes.put(entry.name, leaving ? Math.max(0, entry.statusLTime - 1) : entry.statusLTime);
-            // The time is that of the member's last intent. If that was a join, the peer would assume an even later
-            // departure.
-            if (entry.status == MemberStatus.LEFT && !entry.announced) left.add(entry.name);
+            // The time is that of the member's last intent. If that was a join, the peer would infer an even later
+            // leave.
+            if (entry.status == MemberStatus.LEFT && !entry.rejoining) left.add(entry.name);
         }
         return new PushPullState(
                         context.memberClock.time(),
@@ -73,15 +73,15 @@ final class SerfDelegate {
                         statusLTimes,
                         left,
                         context.events.slots())
-                .encoded();
+                .encode();
     }
 
-    BooleanSupplier mergeRemoteState(Bytes bytes, boolean join, boolean alone) {
+    BooleanSupplier mergeRemoteState(Bytes bytes, boolean join, boolean isolated) {
         PushPullState state;
         try {
             state = (PushPullState) SerfMessage.decode(bytes);
         } catch (MalformedMessageException | ClassCastException e) {
-            context.notice(SerfEvent.Severity.ERR, "serf", "Failed to decode remote state: " + e.getMessage());
+            context.log(SerfEvent.LogLevel.ERR, "serf", "Failed to decode remote state: " + e.getMessage());
             return () -> false;
         }
         witness(context.memberClock, state.lTime());
@@ -90,47 +90,47 @@ final class SerfDelegate {
         Set<String> left = new LinkedHashSet<>(state.leftMembers());
         for (String name : left) {
             long lTime = state.statusLTimes().getOrDefault(name, 0L);
-            // Not new. Besides, a time that grew with every exchange would outrun the intents of a member that comes
-            // back.
-            if (context.members.saidGoodbye(name)) continue;
-            if (LamportClock.isSane(lTime)) leaveIntent(new SerfMessage.Leave(lTime + 1, name, false));
+            // Already known. Incrementing the time on every push/pull would also outrun the intents of a rejoining
+            // member.
+            if (context.members.isLeavingOrLeft(name)) continue;
+            if (LamportClock.isValid(lTime)) onLeaveIntent(new SerfMessage.Leave(lTime + 1, name, false));
         }
         state.statusLTimes().forEach((name, lTime) -> {
             if (left.contains(name)) return;
-            boolean isNew = context.members.joinIntent(new SerfMessage.Join(lTime, name));
-            // This intent about us is not ours, so the peer may see us leaving.
-            if (isNew && context.isSelf(name) && !context.departure.isLeaving()) context.announceJoin(0);
+            boolean isNew = context.members.onJoinIntent(new SerfMessage.Join(lTime, name));
+            // We did not send this intent about us, so the peer may see us as leaving.
+            if (isNew && context.isSelf(name) && !context.leaveCoordinator.isLeaving()) context.broadcastJoin(0);
         });
-        if (join && context.joiner.ignoresOld() && LamportClock.isSane(state.eventLTime()))
+        if (join && context.joiner.ignoresOld() && LamportClock.isValid(state.eventLTime()))
             context.events.ignoreBefore(state.eventLTime());
         Iterator<PushPullState.Slot> slots = state.events().iterator();
         return () -> {
-            if (slots.hasNext()) merge(slots.next(), alone);
+            if (slots.hasNext()) merge(slots.next(), isolated);
             return slots.hasNext();
         };
     }
 
-    private void merge(PushPullState.Slot slot, boolean alone) {
-        for (PushPullState.Recorded recorded : slot.events()) {
+    private void merge(PushPullState.Slot slot, boolean isolated) {
+        for (PushPullState.BufferedEvent buffered : slot.events()) {
             SerfMessage.UserEvent event =
-                    new SerfMessage.UserEvent(slot.lTime(), recorded.name(), recorded.payload(), false);
-            // Otherwise events of the other half after a partition would spread by rare full exchanges alone, for
-            // minutes. A node that has just arrived receives only what all others know, so it passes nothing on.
-            if (context.events.receive(event) && !alone) passOn(event.encoded());
+                    new SerfMessage.UserEvent(slot.lTime(), buffered.name(), buffered.payload(), false);
+            // Rebroadcast, or after a partition the other side's events would spread only by push/pull, over minutes. A
+            // node that has just joined only receives what the others already have, so it does not rebroadcast.
+            if (context.events.receive(event) && !isolated) rebroadcast(event.encode());
         }
     }
 
-    /** Gossips an event that fits into a packet. A larger one spreads by the sender's streams and by full exchanges. */
-    private void passOn(Bytes event) {
+    /** Gossips an event that fits in a packet. Larger events spread over TCP from the sender and by push/pull. */
+    private void rebroadcast(Bytes event) {
         if (event.size() <= context.memberlist.maxUserBytes()) context.eventQueue.add(event, null, null);
     }
 
     private static void witness(LamportClock clock, long lTime) {
-        if (lTime > 0 && LamportClock.isSane(lTime)) clock.witness(lTime - 1);
+        if (lTime > 0 && LamportClock.isValid(lTime)) clock.witness(lTime - 1);
     }
 
-    private boolean leaveIntent(SerfMessage.Leave leave) {
-        return context.members.leaveIntent(leave, context.departure.isLeaving(), () -> context.announceJoin(0));
+    private boolean onLeaveIntent(SerfMessage.Leave leave) {
+        return context.members.onLeaveIntent(leave, context.leaveCoordinator.isLeaving(), () -> context.broadcastJoin(0));
     }
 
     void onUserMessage(Bytes payload) {
@@ -142,29 +142,29 @@ final class SerfDelegate {
             context.warn("dropped a message: " + e.getMessage());
             return;
         }
-        if (context.settings.tellDetails) logDetail(message);
+        if (context.settings.debugLogging) logMessage(message);
         switch (message) {
             case SerfMessage.Leave leave -> {
-                if (leaveIntent(leave)) context.intentQueue.add(payload, null, null);
+                if (onLeaveIntent(leave)) context.intentQueue.add(payload, null, null);
             }
             case SerfMessage.Join join -> {
-                if (context.members.joinIntent(join)) context.intentQueue.add(payload, null, null);
+                if (context.members.onJoinIntent(join)) context.intentQueue.add(payload, null, null);
             }
             case SerfMessage.UserEvent event -> {
-                if (context.events.receive(event)) passOn(payload);
+                if (context.events.receive(event)) rebroadcast(payload);
             }
             case SerfMessage.Query query -> {
                 if (context.queries.receive(query, true)) context.queryQueue.add(payload, null, null);
             }
             case SerfMessage.QueryResponse response -> context.queries.onResponse(response);
             case SerfMessage.Relay relay -> context.queries.onRelay(relay);
-            default -> {} // the other messages travel only inside a response or an exchange
+            default -> {} // other messages are only valid inside a response or a push/pull
         }
-        guard();
+        checkQueuesIfFlooded();
     }
 
-    /** Logs a message in the reference's words. */
-    private void logDetail(SerfMessage message) {
+    /** Logs a received message in Serf's format. */
+    private void logMessage(SerfMessage message) {
         String text = switch (message) {
             case SerfMessage.Leave leave -> "messageLeaveType: " + leave.node();
             case SerfMessage.Join join -> "messageJoinType: " + join.node();
@@ -173,17 +173,17 @@ final class SerfDelegate {
             case SerfMessage.QueryResponse response -> "messageQueryResponseType: " + response.from();
             case SerfMessage.Relay relay ->
                 "Relaying response to " + relay.header().destName();
-            default -> "stray " + message.getClass().getSimpleName();
+            default -> "unexpected " + message.getClass().getSimpleName();
         };
-        context.notice(SerfEvent.Severity.DEBUG, "serf", text);
+        context.log(SerfEvent.LogLevel.DEBUG, "serf", text);
     }
 
-    /** During a flood the queues are checked at once, not only every half minute. */
-    private void guard() {
+    /** Prunes the queues immediately during a flood, without waiting for the periodic check. */
+    private void checkQueuesIfFlooded() {
         for (BroadcastQueue queue : context.queues) if (queue.size() > 2 * MAX_DEPTH) checkQueues();
     }
 
-    /** Keeps the queues from growing without end. Source: hashicorp/serf, serf/serf.go, checkQueueDepth. */
+    /** Bounds the queue depths. Source: hashicorp/serf, serf/serf.go, checkQueueDepth. */
     void checkQueues() {
         for (BroadcastQueue queue : context.queues) {
             String name = queue == context.intentQueue ? "Intent" : queue == context.eventQueue ? "Event" : "Query";
@@ -194,16 +194,16 @@ final class SerfDelegate {
     }
 
     @Nullable
-    Bytes ackPayload(Address asker) {
+    Bytes ackPayload(Address prober) {
         if (!context.settings.coordinates) return null;
-        return ackCoordinates.isDue(asker, vivaldi.own())
-                ? Place.of(vivaldi.own()).payload()
+        return coordinateThrottle.shouldSend(prober, vivaldi.own())
+                ? WireCoordinate.of(vivaldi.own()).payload()
                 : null;
     }
 
-    void onPong(Node node, long rttNanos, @Nullable Bytes payload) {
+    void onPingComplete(Node node, long rttNanos, @Nullable Bytes payload) {
         if (!context.settings.coordinates) return;
-        Coordinate other = Place.read(payload);
+        Coordinate other = WireCoordinate.read(payload);
         if (other == null || !vivaldi.update(node.name, other, rttNanos)) return;
         coordinates.put(node.name, other);
         coordinates.put(context.settings.name, vivaldi.own());
@@ -218,7 +218,7 @@ final class SerfDelegate {
         return vivaldi.resets();
     }
 
-    void forget(String node) {
+    void removeCoordinate(String node) {
         coordinates.remove(node);
         vivaldi.forget(node);
     }
@@ -228,24 +228,24 @@ final class SerfDelegate {
     }
 
     void onJoin(Node node) {
-        for (Iterator<Newcomer> oldest = newcomers.values().iterator();
+        for (Iterator<NewMember> oldest = newMembers.values().iterator();
                 oldest.hasNext() && context.now() >= oldest.next().untilNanos; ) oldest.remove();
-        long until = context.now() + NEWCOMER_ROUNDS * context.settings.timings.gossipNanos();
-        newcomers.remove(node.address.address());
-        newcomers.put(node.address.address(), new Newcomer(context.eventQueue.added(), until));
+        long until = context.now() + NEW_MEMBER_ROUNDS * context.settings.timings.gossipNanos();
+        newMembers.remove(node.address.address());
+        newMembers.put(node.address.address(), new NewMember(context.eventQueue.totalQueued(), until));
         context.members.onJoin(node);
     }
 
     void onSuspected(Node node, Evidence evidence) {
         context.publish(new SerfEvent.Suspected(node.name, evidence));
         if (context.isSelf(evidence.source()))
-            context.notice(
-                    SerfEvent.Severity.INFO, "memberlist", "Suspect " + node.name + " has failed, no acks received");
+            context.log(
+                    SerfEvent.LogLevel.INFO, "memberlist", "Suspect " + node.name + " has failed, no acks received");
     }
 
     void onRefuted(Node node) {
-        String note = node.name + " says that it lives";
-        Evidence evidence = context.evidence(Status.ALIVE, node.incarnation, node.name, note);
+        String reason = node.name + " refuted the suspicion";
+        Evidence evidence = context.evidence(Status.ALIVE, node.incarnation, node.name, reason);
         context.publish(new SerfEvent.Refuted(node.name, evidence));
     }
 }

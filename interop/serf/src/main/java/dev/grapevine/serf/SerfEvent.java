@@ -8,64 +8,64 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** An event that a {@link SerfMachine} reports to its application. */
+/** An event that a {@link SerfMachine} publishes to the application. */
 public sealed interface SerfEvent extends Event {
-    /** The kinds of member events, with the reference's names. */
-    enum Change {
+    /** The member event types, named as in Serf. */
+    enum MemberEventType {
         JOIN,
         LEAVE,
         FAILED,
         UPDATE,
         REAP;
 
-        /** The kind as the reference's log writes it: {@code Join}. */
-        String title() {
+        /** Returns the name used in Serf's log, such as {@code Join}. */
+        String logName() {
             return name().charAt(0) + name().substring(1).toLowerCase(Locale.ROOT);
         }
 
-        /** The name used on the RPC port and for event handlers. */
-        public String word() {
+        /** Returns the name used by the RPC protocol and event handlers, such as {@code member-join}. */
+        public String wireName() {
             return "member-" + name().toLowerCase(Locale.ROOT);
         }
     }
 
-    record Changed(SerfMember member, Evidence evidence) {}
+    record MemberChange(SerfMember member, Evidence evidence) {}
 
-    /** Members changed. The settings say whether changes are gathered. */
-    record MembersChanged(Change change, List<Changed> members) implements SerfEvent {}
+    /** One or more members changed. Changes are coalesced if the settings enable it. */
+    record MembersChanged(MemberEventType change, List<MemberChange> members) implements SerfEvent {}
 
-    /** A user event, ours included. Events are gathered if the sender allows it and the settings say so. */
+    /** A user event, possibly sent by the local node. Coalesced if both the sender and the settings allow it. */
     record UserEventReceived(
             long lTime, String name, @Nullable Bytes payload, boolean coalesce) implements SerfEvent {
-        /** The payload read as UTF-8; empty if there is none. */
-        public String text() {
-            return payload == null ? "" : payload.text();
+        /** Returns the payload as UTF-8, or an empty string if there is none. */
+        public String asString() {
+            return payload == null ? "" : payload.asString();
         }
     }
 
     /**
-     * A query that passed its filters, ours included. {@link SerfCommand.Respond} answers it.
+     * A query whose filters match, possibly sent by the local node. Respond with {@link SerfCommand.Respond}.
      *
-     * @param sourceNode the node that asks; empty if that is an old peer
-     * @param deadlineNanos when an answer comes too late, nanoseconds since this machine was started
+     * @param sourceNode the sender; empty for older peers
+     * @param deadlineNanos the response deadline, in nanoseconds since the machine started
      */
     record QueryReceived(
             QueryKey key, String name, @Nullable Bytes payload, String sourceNode, long deadlineNanos)
             implements SerfEvent {
-        /** The payload read as UTF-8; empty if there is none. */
-        public String text() {
-            return payload == null ? "" : payload.text();
+        /** Returns the payload as UTF-8, or an empty string if there is none. */
+        public String asString() {
+            return payload == null ? "" : payload.asString();
         }
     }
 
-    /** A node received our query. */
+    /** A node acknowledged our query. */
     record QueryAcked(QueryKey key, String from) implements SerfEvent {}
 
-    /** A node answered our query. */
-    record QueryAnswered(
+    /** A node responded to our query. */
+    record QueryResponseReceived(
             QueryKey key, String from, @Nullable Bytes payload) implements SerfEvent {}
 
-    /** Our query's time is over. No more events about it follow. */
+    /** Our query reached its timeout. No more events follow for it. */
     record QueryDone(QueryKey key) implements SerfEvent {}
 
     /** A line for the snapshot file; see {@link Snapshot}. */
@@ -74,7 +74,7 @@ public sealed interface SerfEvent extends Event {
     /**
      * The keyring changed.
      *
-     * @param change the number to name in {@link SerfCommand.KeyringStored}
+     * @param change the sequence number to pass to {@link SerfCommand.KeyringStored}
      * @param keys all keys, primary first
      */
     record KeyringChanged(long change, List<Bytes> keys) implements SerfEvent {}
@@ -85,43 +85,43 @@ public sealed interface SerfEvent extends Event {
     /** A suspected node refuted the suspicion. */
     record Refuted(String node, Evidence evidence) implements SerfEvent {}
 
-    /** Two addresses claim one name. {@code ours} says whether it is our name. */
-    record NameConflict(String node, NodeAddress known, NodeAddress claimed, boolean ours) implements SerfEvent {}
+    /** Two addresses claim the same name. {@code local} is true if it is the local node's name. */
+    record NameConflict(String node, NodeAddress known, NodeAddress claimed, boolean local) implements SerfEvent {}
 
     /**
-     * The vote about our name is over.
+     * The vote on the local node's name has ended.
      *
-     * @param matching answers that name our address
-     * @param responses all answers
-     * @param kept whether the name stays ours
+     * @param matching the votes for our address
+     * @param responses all votes
+     * @param kept whether the local node keeps the name
      */
     record ConflictResolved(int matching, int responses, boolean kept) implements SerfEvent {}
 
     /**
-     * Another address holds our name. This node stays quiet and tries again.
+     * Another address holds our name. The node stays passive and retries.
      *
-     * @param holder the address that the other members know
-     * @param waitingFor what has to happen, in words
+     * @param holder the address that the other members have for the name
+     * @param waitingFor a description of what must happen first
      */
     record WaitingForName(NodeAddress holder, String waitingFor) implements SerfEvent {}
 
-    /** The name is ours again. */
+    /** The local node holds its name again. */
     record NameRegained() implements SerfEvent {}
 
-    /** We know other members, but none is alive. Join attempts never end. */
+    /** Other members are known but none is alive. The node keeps trying to rejoin. */
     record Isolated(int knownOthers) implements SerfEvent {}
 
     /** Another member is alive again. */
     record Reconnected(String node) implements SerfEvent {}
 
-    /** The level of a {@link Notice}, with the names of the reference's log. */
-    enum Severity {
+    /** The level of a {@link LogMessage}, named as in Serf's log. */
+    enum LogLevel {
         DEBUG,
         INFO,
         WARN,
         ERR
     }
 
-    /** Something worth a line in a log: {@code [WARN] memberlist: text}. */
-    record Notice(Severity severity, String source, String text) implements SerfEvent {}
+    /** A log line: {@code [WARN] memberlist: message}. */
+    record LogMessage(LogLevel level, String source, String message) implements SerfEvent {}
 }

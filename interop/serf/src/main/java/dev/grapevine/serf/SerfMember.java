@@ -7,11 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * One member of a Serf cluster, as this node knows it at one moment.
+ * An immutable snapshot of a Serf member.
  *
- * @param address where it listens, in the form it announced
- * @param tags in the order in which it announced them
- * @param statusLTime Lamport time of the last intent about it, {@code 0} if none was seen
+ * @param address its address, in the form it advertised
+ * @param tags in the order it advertised them
+ * @param statusLTime the Lamport time of the last intent about it, {@code 0} if none
  */
 public record SerfMember(
         String name,

@@ -1,18 +1,20 @@
 package dev.grapevine.serf;
 
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One message of Serf: a type byte and a map, carried as memberlist's user message. Source: hashicorp/serf,
- * serf/messages.go. Lamport times are unsigned 64 bits, ids unsigned 32 bits.
+ * A Serf message: a type byte and a map, carried in a memberlist user message. Source: hashicorp/serf,
+ * serf/messages.go. Lamport times are unsigned 64-bit integers, ids unsigned 32-bit integers.
  */
 public sealed interface SerfMessage
         permits PushPullState,
@@ -25,7 +27,7 @@ public sealed interface SerfMessage
                 SerfMessage.KeyRequest,
                 SerfMessage.KeyResponse,
                 SerfMessage.Relay {
-    /** The messages at the place of their type bytes. */
+    /** The message classes, indexed by type byte. */
     List<Class<? extends SerfMessage>> TYPES = List.of(
             Leave.class,
             Join.class,
@@ -38,63 +40,63 @@ public sealed interface SerfMessage
             KeyResponse.class,
             Relay.class);
 
-    /** Flag of a query: acknowledge it. */
+    /** Query flag: the sender requests an ack. */
     int QUERY_FLAG_ACK = 1;
-    /** Flag of a query: do not pass it on. */
+    /** Query flag: do not rebroadcast. */
     int QUERY_FLAG_NO_BROADCAST = 2;
-    /** Flag of a response: it is an acknowledgement. */
+    /** Response flag: this is an ack. */
     int RESPONSE_FLAG_ACK = 1;
 
-    /** {@code node} means to leave. */
+    /** A leave intent. */
     record Leave(long lTime, String node, boolean prune) implements SerfMessage {}
 
-    /** {@code node} joined. */
+    /** A join intent. */
     record Join(long lTime, String node) implements SerfMessage {}
 
-    /** A user event; {@code cc} says that only the newest event of this name matters. */
+    /** A user event; {@code cc} allows it to be coalesced. */
     record UserEvent(long lTime, String name, @Nullable Bytes payload, boolean cc) implements SerfMessage {}
 
     /**
-     * A query to all members.
+     * A query.
      *
      * @param filters null for none, see {@link QueryFilter}
-     * @param timeoutNanos how long the asker collects answers, nanoseconds
+     * @param timeoutNanos how long the sender collects responses
      */
     record Query(
             long lTime,
-            long id,
+            @Unsigned(32) long id,
             @Nullable Bytes addr,
             int port,
             String sourceNode,
             @Nullable List<Bytes> filters,
-            long flags,
-            int relayFactor,
-            long timeoutNanos,
+            @Unsigned(32) long flags,
+            @Unsigned(8) int relayFactor,
+            @Signed long timeoutNanos,
             String name,
             @Nullable Bytes payload)
             implements SerfMessage {}
 
-    /** An answer, or an acknowledgement. */
+    /** A response or an ack. */
     record QueryResponse(
             long lTime,
-            long id,
+            @Unsigned(32) long id,
             String from,
-            long flags,
+            @Unsigned(32) long flags,
             @Nullable Bytes payload) implements SerfMessage {}
 
-    /** A node's record of the member with a disputed name; the name is empty if the node does not know it. */
+    /** A node's entry for a disputed name; the name is empty if the node has none. */
     record ConflictResponse(
             String name,
             @Nullable Bytes addr,
             int port,
             @Nullable Map<String, String> tags,
-            long status,
-            int protocolMin,
-            int protocolMax,
-            int protocolCur,
-            int delegateMin,
-            int delegateMax,
-            int delegateCur)
+            @Signed long status,
+            @Unsigned(8) int protocolMin,
+            @Unsigned(8) int protocolMax,
+            @Unsigned(8) int protocolCur,
+            @Unsigned(8) int delegateMin,
+            @Unsigned(8) int delegateMax,
+            @Unsigned(8) int delegateCur)
             implements SerfMessage {}
 
     /** The key to install, use or remove; empty to list. */
@@ -104,49 +106,49 @@ public sealed interface SerfMessage
     record KeyResponse(
             boolean result, String message, @Nullable List<String> keys, String primaryKey) implements SerfMessage {}
 
-    /** A message to be passed on; it starts with its Serf type byte. */
+    /** A message to forward; {@code message} starts with its Serf type byte. */
     record Relay(RelayHeader header, Bytes message) implements SerfMessage {}
 
-    record RelayHeader(Endpoint destAddr, String destName) {}
+    record RelayHeader(UdpAddress destAddr, String destName) {}
 
-    /** An address in Go's form. */
-    record Endpoint(@Nullable Bytes ip, long port, String zone) {}
+    /** The fields of Go's {@code net.UDPAddr}. */
+    record UdpAddress(@Nullable Bytes ip, @Signed long port, String zone) {}
 
-    /** The whole message in the dialect that every release reads. */
-    default Bytes encoded() {
-        return encoded(Dialect.GOSSIP);
+    /** Encodes the message in the encoding that every Serf release can read. */
+    default Bytes encode() {
+        return encode(Encoding.GOSSIP);
     }
 
-    default Bytes encoded(Dialect dialect) {
-        MsgPackWriter to = new MsgPackWriter(dialect).octet(TYPES.indexOf(getClass()));
+    default Bytes encode(Encoding encoding) {
+        MsgPackWriter out = new MsgPackWriter(encoding).octet(TYPES.indexOf(getClass()));
         if (this instanceof Relay(RelayHeader header, Bytes message))
-            Records.write(header, to).raw(message);
-        else if (this instanceof ConflictResponse unknown && Records.isEmpty(unknown)) to.nil();
-        else Records.write(this, to);
-        return to.toBytes();
+            RecordCodec.write(header, out).raw(message);
+        else if (this instanceof ConflictResponse unknown && RecordCodec.isEmpty(unknown)) out.nil();
+        else RecordCodec.write(this, out);
+        return out.toBytes();
     }
 
     /**
-     * Reads a message with its type byte.
+     * Decodes a message, including its type byte.
      *
-     * @throws MalformedMessageException if it is none
+     * @throws MalformedMessageException if the bytes are not a valid message
      */
     static SerfMessage decode(Bytes bytes) {
         MsgPackReader in = new MsgPackReader(bytes);
         int type = in.octet();
         if (type >= TYPES.size()) throw new MalformedMessageException("unknown Serf message type " + type, 0);
         Class<? extends SerfMessage> kind = TYPES.get(type);
-        if (kind != Relay.class) return Records.read(kind, in);
-        return new Relay(Records.read(RelayHeader.class, in), in.raw(in.remaining()));
+        if (kind != Relay.class) return RecordCodec.read(kind, in);
+        return new Relay(RecordCodec.read(RelayHeader.class, in), in.raw(in.remaining()));
     }
 
-    /** Whether {@code bytes} begin like a message of this kind. */
-    static boolean is(Class<? extends SerfMessage> kind, @Nullable Bytes bytes) {
+    /** Returns whether {@code bytes} start with the type byte of {@code kind}. */
+    static boolean hasType(Class<? extends SerfMessage> kind, @Nullable Bytes bytes) {
         return bytes != null && bytes.size() > 0 && bytes.at(0) == TYPES.indexOf(kind);
     }
 
-    /** Reads a message if it is of this kind, else returns null; throws as {@link #decode(Bytes)}. */
+    /** Decodes a message of the given kind, or returns null for any other kind. Throws like {@link #decode(Bytes)}. */
     static <M extends SerfMessage> @Nullable M decode(@Nullable Bytes bytes, Class<M> kind) {
-        return bytes != null && is(kind, bytes) ? kind.cast(decode(bytes)) : null;
+        return bytes != null && hasType(kind, bytes) ? kind.cast(decode(bytes)) : null;
     }
 }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The settings of a {@link SerfMachine}. All durations are in nanoseconds. The defaults are those of Serf's library,
- * except that the protocol is 5, as in its agent.
+ * The settings of a {@link SerfMachine}. Durations are in nanoseconds. The defaults are those of the Serf library,
+ * except that the protocol version is 5, as in the Serf agent.
  */
 public final class SerfSettings implements Cloneable {
     private static final long SECOND = 1_000_000_000L;
@@ -25,7 +25,7 @@ public final class SerfSettings implements Cloneable {
     String label = "";
     boolean compression = true;
     boolean coordinates = true;
-    boolean tellDetails;
+    boolean debugLogging;
     boolean resolveConflicts = true;
     int userEventSizeLimit = 512;
     int querySizeLimit = 1024;
@@ -40,23 +40,23 @@ public final class SerfSettings implements Cloneable {
     List<String> rejoinTargets = List.of();
 
     private SerfSettings(String name, NodeAddress address) {
-        if (name.isEmpty()) throw new IllegalArgumentException("a node needs a name");
+        if (name.isEmpty()) throw new IllegalArgumentException("name must not be empty");
         this.name = name;
         this.address = address;
         this.bindPort = address.port();
     }
 
     /**
-     * Starts from the defaults.
+     * Returns the default settings.
      *
-     * @param name of the node, unique in its cluster, not empty
-     * @param address where other nodes reach it; always announced in this one form
+     * @param name the node name; non-empty and unique in the cluster
+     * @param address the advertised address; always sent in exactly this form
      */
     public static SerfSettings of(String name, NodeAddress address) {
         return new SerfSettings(name, address);
     }
 
-    /** A copy that does not see later changes. */
+    /** Returns a defensive copy. */
     SerfSettings copy() {
         try {
             return (SerfSettings) clone();
@@ -69,126 +69,126 @@ public final class SerfSettings implements Cloneable {
         return name;
     }
 
-    /** The address at which other nodes reach this node. */
+    /** Returns the advertised address. */
     public NodeAddress address() {
         return address;
     }
 
-    /** The port of join targets that name none; by default the address's own. */
+    /** Sets the port for join targets that have none. Defaults to the advertised port. */
     public SerfSettings bindPort(int port) {
         bindPort = port;
         return this;
     }
 
-    /** {@link Timings#LAN} by default. */
+    /** Sets the protocol timings. Defaults to {@link Timings#LAN}. */
     public SerfSettings timings(Timings timings) {
         this.timings = timings;
         return this;
     }
 
     /**
-     * The Serf protocol, {@code 2..5}.
+     * Sets the Serf protocol version.
      *
-     * @throws IllegalArgumentException for any other
+     * @throws IllegalArgumentException unless it is in {@code 2..5}
      */
     public SerfSettings protocol(int protocol) {
         if (protocol < 2 || protocol > 5)
-            throw new IllegalArgumentException("protocol version " + protocol + " is not in 2..5");
+            throw new IllegalArgumentException("protocol must be in 2..5: " + protocol);
         this.protocol = protocol;
         return this;
     }
 
     /**
-     * The node's tags, in the order to announce.
-     *
-     * @throws IllegalArgumentException from {@link SerfMachine} if they take more than 512 bytes encoded
+     * Sets the node's tags, keeping their order. {@link SerfMachine} rejects tags that exceed 512 bytes when encoded.
      */
     public SerfSettings tags(Map<String, String> tags) {
         this.tags = new LinkedHashMap<>(tags);
         return this;
     }
 
-    /** Turns encryption on: keys of 16, 24 or 32 bytes, the first one encrypts. */
+    /** Enables encryption with keys of 16, 24 or 32 bytes. The first is the primary key. */
     public SerfSettings keys(List<Bytes> keys) {
         this.keys = List.copyOf(keys);
         return this;
     }
 
     /**
-     * Says that the application keeps the keyring in a file: each change is published as
-     * {@link SerfEvent.KeyringChanged} and reported as done only after {@link SerfCommand.KeyringStored}.
+     * Declares that the application persists the keyring. Each change is published as {@link SerfEvent.KeyringChanged}
+     * and only acknowledged after {@link SerfCommand.KeyringStored}.
      */
     public SerfSettings keyringStored(boolean keyringStored) {
         this.keyringStored = keyringStored;
         return this;
     }
 
-    /** The logical cluster's name, at most 255 bytes; "" for none. Only newer peers understand labels. */
+    /** Sets the cluster label, at most 255 bytes; "" for none. Older peers do not support labels. */
     public SerfSettings label(String label) {
         this.label = label;
         return this;
     }
 
-    /** Whether we compress what we send. Compressed messages are always read. */
+    /** Sets whether to compress outgoing messages. Compressed incoming messages are always accepted. */
     public SerfSettings compression(boolean compression) {
         this.compression = compression;
         return this;
     }
 
-    /** Whether each message and each exchange is published as a {@link SerfEvent.Notice}, for debugging. */
-    public SerfSettings tellDetails(boolean tellDetails) {
-        this.tellDetails = tellDetails;
+    /** Sets whether to publish a debug {@link SerfEvent.LogMessage} for each message and push/pull. */
+    public SerfSettings debugLogging(boolean debugLogging) {
+        this.debugLogging = debugLogging;
         return this;
     }
 
-    /** Whether network coordinates are kept and sent. */
+    /** Sets whether to maintain and send network coordinates. */
     public SerfSettings coordinates(boolean coordinates) {
         this.coordinates = coordinates;
         return this;
     }
 
-    /** Whether the other members vote when two nodes use one name. */
+    /** Sets whether name conflicts are resolved by a vote of the other members. */
     public SerfSettings resolveConflicts(boolean resolve) {
         this.resolveConflicts = resolve;
         return this;
     }
 
     /**
-     * The most bytes of a user event ({@code 1..9216}), and of an encoded query and response ({@code > 0}).
+     * Sets the maximum sizes in bytes of a user event ({@code 1..9216}) and of an encoded query and response ({@code >
+     * 0}).
      *
-     * @throws IllegalArgumentException if events are out of range
+     * @throws IllegalArgumentException if {@code userEvent} is out of range
      */
     public SerfSettings sizeLimits(int userEvent, int query, int response) {
         if (userEvent < 1 || userEvent > 9216)
-            throw new IllegalArgumentException("user event size limit " + userEvent + " is not in 1..9216");
+            throw new IllegalArgumentException("user event size limit must be in 1..9216: " + userEvent);
         this.userEventSizeLimit = userEvent;
         this.querySizeLimit = query;
         this.queryResponseSizeLimit = response;
         return this;
     }
 
-    /** How long leaving, force-leave and tag changes wait until their announcement has been sent. */
+    /** Sets how long leave, force-leave and tag changes wait for their broadcast. */
     public SerfSettings broadcastTimeoutNanos(long nanos) {
         this.broadcastTimeoutNanos = nanos;
         return this;
     }
 
-    /** Pause between two attempts to reach a failed member. */
+    /** Sets the interval between attempts to reconnect to a failed member. */
     public SerfSettings reconnectNanos(long nanos) {
         this.reconnectNanos = nanos;
         return this;
     }
 
-    /** How long members that failed, and members that left, are remembered. */
-    public SerfSettings forgetAfterNanos(long failed, long left) {
+    /** Sets how long failed and left members are kept before they are reaped. */
+    public SerfSettings reapAfterNanos(long failed, long left) {
         this.reconnectTimeoutNanos = failed;
         this.tombstoneTimeoutNanos = left;
         return this;
     }
 
     /**
-     * Gathers member events, and user events whose senders allow it: published at most {@code nanos} after the first,
-     * or {@code quiescentNanos} after the last. The agent uses 3 s and 1 s; zero, the default, publishes each at once.
+     * Coalesces member events, and user events that allow it. A batch is published {@code nanos} after its first event
+     * or {@code quiescentNanos} after its last, whichever comes first. The agent uses 3 s and 1 s; the default of zero
+     * disables coalescing.
      */
     public SerfSettings coalesce(long nanos, long quiescentNanos) {
         this.coalesceNanos = nanos;
@@ -196,17 +196,13 @@ public final class SerfSettings implements Cloneable {
         return this;
     }
 
-    /** The snapshot of this node's earlier run. Its members are tried until one answers. */
+    /** Sets the snapshot from the node's previous run. Its members are contacted until one responds. */
     public SerfSettings snapshot(Snapshot snapshot) {
         this.snapshot = snapshot;
         return this;
     }
 
-    /**
-     * Addresses, in the form of join targets, that an isolated node tries for ever, besides the members it knew.
-     *
-     * @param targets may be empty
-     */
+    /** Sets join targets that an isolated node keeps retrying, in addition to the members it knew. */
     public SerfSettings rejoinTargets(List<String> targets) {
         this.rejoinTargets = List.copyOf(targets);
         return this;

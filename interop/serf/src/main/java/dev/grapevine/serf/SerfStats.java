@@ -3,11 +3,12 @@ package dev.grapevine.serf;
 import java.util.Map;
 
 /**
- * Figures of one {@link SerfMachine}.
+ * Statistics of a {@link SerfMachine}.
  *
- * @param healthScore how much we doubt ourselves, {@code 0} (healthy) to 7
- * @param coordinateResets how often our coordinate overflowed; {@code -1} with coordinates off
- * @param counters what was sent, received and refused, by name
+ * @param healthScore the Lifeguard local health score, from {@code 0} (healthy) to 7
+ * @param coordinateResets how often the local coordinate became invalid and was reset; {@code -1} if coordinates are
+ *     off
+ * @param metrics traffic and rejection counters by name
  */
 public record SerfStats(
         int members,
@@ -23,4 +24,4 @@ public record SerfStats(
         boolean encrypted,
         long coordinateResets,
         Map<String, String> tags,
-        Map<String, Long> counters) {}
+        Map<String, Long> metrics) {}

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The state of a snapshot file after its lines are replayed in order. With it a node rejoins after a restart and does
- * not handle old events twice. Source: hashicorp/serf, serf/snapshot.go.
+ * The state obtained by replaying a snapshot file. It lets a restarted node rejoin and skip events it has already
+ * handled. Source: hashicorp/serf, serf/snapshot.go.
  */
 public final class Snapshot {
     private final Map<String, Address> alive = new LinkedHashMap<>();
@@ -16,14 +16,14 @@ public final class Snapshot {
     private long eventClock;
     private long queryClock;
 
-    /** The snapshot of a node that has never run. */
+    /** Creates an empty snapshot. */
     public Snapshot() {}
 
     /**
      * Replays the lines of a file.
      *
      * @param rejoinAfterLeave whether to ignore a graceful leave
-     * @param skipped receives every unknown line
+     * @param skipped receives the unrecognized lines
      */
     public static Snapshot replay(Iterable<String> lines, boolean rejoinAfterLeave, List<String> skipped) {
         Snapshot snapshot = new Snapshot();
@@ -34,7 +34,7 @@ public final class Snapshot {
         return snapshot;
     }
 
-    /** Applies one line; false if the line is unknown. */
+    /** Applies one line; returns false if it is not recognized. */
     public boolean apply(String line, boolean rejoinAfterLeave) {
         if (line.equals("leave")) {
             if (rejoinAfterLeave) return true;
@@ -47,18 +47,18 @@ public final class Snapshot {
         int colon = line.indexOf(": ");
         if (colon < 0) return false;
         String kind = line.substring(0, colon);
-        String rest = line.substring(colon + 2);
+        String value = line.substring(colon + 2);
         if (kind.equals("not-alive")) {
-            alive.remove(rest);
+            alive.remove(value);
             return true;
         }
         if (kind.equals("alive")) {
-            int space = rest.lastIndexOf(' '); // names may contain spaces
-            Address address = space < 0 ? null : Address.parse(rest.substring(space + 1), 0);
-            if (address != null) alive.put(rest.substring(0, space), address);
+            int space = value.lastIndexOf(' '); // names may contain spaces
+            Address address = space < 0 ? null : Address.parse(value.substring(space + 1), 0);
+            if (address != null) alive.put(value.substring(0, space), address);
             return address != null;
         }
-        long time = number(rest);
+        long time = parseTime(value);
         if (time < 0) return false;
         switch (kind) {
             case "clock" -> clock = time;
@@ -71,13 +71,13 @@ public final class Snapshot {
         return true;
     }
 
-    private static long number(String digits) {
+    private static long parseTime(String digits) {
         if (digits.isEmpty() || digits.length() > 18) return -1;
         for (int i = 0; i < digits.length(); i++) if (digits.charAt(i) < '0' || digits.charAt(i) > '9') return -1;
         return Long.parseLong(digits);
     }
 
-    /** The shortest list of lines that says the same. */
+    /** Returns the minimal list of lines that reproduces this state. */
     public List<String> compacted() {
         List<String> lines = new ArrayList<>();
         alive.forEach((name, address) -> lines.add("alive: " + name + " " + address));
@@ -87,22 +87,22 @@ public final class Snapshot {
         return lines;
     }
 
-    /** The members that were alive, by name, in the order in which they came; an independent copy. */
+    /** Returns a copy of the alive members by name, in join order. */
     public Map<String, Address> alive() {
         return new LinkedHashMap<>(alive);
     }
 
-    /** The member clock's last value. */
+    /** Returns the last value of the member clock. */
     public long clock() {
         return clock;
     }
 
-    /** The newest user event seen. */
+    /** Returns the Lamport time of the newest user event seen. */
     public long eventClock() {
         return eventClock;
     }
 
-    /** The newest query seen. */
+    /** Returns the Lamport time of the newest query seen. */
     public long queryClock() {
         return queryClock;
     }

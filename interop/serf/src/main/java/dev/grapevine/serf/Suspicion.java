@@ -5,60 +5,60 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A running suspicion. Its timeout starts high and falls with each further accuser (Dadgar et al., "Lifeguard", 2017,
- * LHA-Suspicion). Source: hashicorp/memberlist, suspicion.go and util.go.
+ * An active suspicion. Its timeout starts at the maximum and shrinks with each independent confirmation (Dadgar et al.,
+ * "Lifeguard", 2017, LHA-Suspicion). Source: hashicorp/memberlist, suspicion.go and util.go.
  */
 final class Suspicion {
     private static final long MILLI = 1_000_000L;
 
-    private final Set<String> accusers = new LinkedHashSet<>();
+    private final Set<String> reporters = new LinkedHashSet<>();
     private final int expected;
     private final long minNanos;
     private final long maxNanos;
     private long startNanos;
 
     /**
-     * Begins at {@code startNanos} with one accuser.
+     * Starts a suspicion raised by {@code reporter}.
      *
-     * @param expected further accusers at which the minimum is reached, {@code >= 0}
+     * @param expected the confirmations at which the minimum timeout is reached, {@code >= 0}
      */
-    Suspicion(String accuser, int expected, long minNanos, long maxNanos, long startNanos) {
-        this.accusers.add(accuser);
+    Suspicion(String reporter, int expected, long minNanos, long maxNanos, long startNanos) {
+        this.reporters.add(reporter);
         this.expected = Math.max(0, expected);
         this.minNanos = minNanos;
         this.maxNanos = maxNanos;
         this.startNanos = startNanos;
     }
 
-    /** Counts a further accuser; false if the accuser is known or none is needed. */
-    boolean confirm(String accuser) {
-        if (accusers.size() - 1 >= expected) return false;
-        return accusers.add(accuser);
+    /** Records a confirmation. Returns false if it is a duplicate or no more are needed. */
+    boolean confirm(String reporter) {
+        if (reporters.size() - 1 >= expected) return false;
+        return reporters.add(reporter);
     }
 
-    List<String> accusers() {
-        return List.copyOf(accusers);
+    List<String> reporters() {
+        return List.copyOf(reporters);
     }
 
     long startNanos() {
         return startNanos;
     }
 
-    /** Extends the suspicion by time in which this node did not run. */
+    /** Extends the timeout by the length of a local pause. */
     void postpone(long nanos) {
         startNanos += nanos;
     }
 
     long deadlineNanos() {
-        return startNanos + timeoutNanos(accusers.size() - 1, expected, minNanos, maxNanos);
+        return startNanos + timeoutNanos(reporters.size() - 1, expected, minNanos, maxNanos);
     }
 
     /**
-     * How long a suspect may stay silent.
+     * Returns the suspicion timeout.
      *
-     * @param confirmations accusers beyond the first, {@code >= 0}
-     * @param expected confirmations at which the minimum is reached; {@code 0}: the minimum at once
-     * @return nanoseconds counted from the first suspicion, whole milliseconds unless it is the minimum
+     * @param confirmations reporters beyond the first, {@code >= 0}
+     * @param expected the confirmations at which the minimum is reached; {@code 0} to start at the minimum
+     * @return nanoseconds from the start of the suspicion, rounded down to milliseconds unless it is the minimum
      */
     static long timeoutNanos(int confirmations, int expected, long minNanos, long maxNanos) {
         if (expected < 1) return minNanos;
@@ -67,11 +67,7 @@ final class Suspicion {
         return Math.max(minNanos, (long) Math.floor(raw * 1000) * MILLI);
     }
 
-    /**
-     * The minimum for a cluster of {@code n} nodes in any state.
-     *
-     * @return nanoseconds
-     */
+    /** Returns the minimum timeout for a cluster of {@code n} nodes in any state. */
     static long minNanos(int mult, int n, long probeNanos) {
         double scale = Math.max(1.0, Math.log10(Math.max(1.0, n)));
         return mult * (long) (scale * 1000) * probeNanos / 1000;

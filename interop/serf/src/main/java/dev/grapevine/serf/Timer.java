@@ -3,19 +3,16 @@ package dev.grapevine.serf;
 import dev.grapevine.core.Address;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The timers of a node. Those that an agent needs in its first seconds have their equality written out. Otherwise the
- * JVM generates it at each start, which took a quarter of that time.
- */
+/** The timers of a node. */
 sealed interface Timer {
-    /** Timers that exist once. */
-    enum Only implements Timer {
+    /** Timers that exist once per node. */
+    enum Singleton implements Timer {
         PROBE,
         GOSSIP,
         PUSH_PULL,
         REAP,
         RECONNECT,
-        LOOK_AT_QUEUES,
+        CHECK_QUEUES,
         SNAPSHOT_CLOCK,
         FLUSH_MEMBERS,
         FLUSH_USER_EVENTS,
@@ -24,7 +21,7 @@ sealed interface Timer {
         NAME_RETRY
     }
 
-    /** The purpose of a {@link Numbered} timer: a probe, a forwarded probe, a stream, or a broadcast. */
+    /** The purpose of a {@link Numbered} timer. */
     enum Kind {
         PROBE_TIMEOUT,
         PROBE_END,
@@ -37,27 +34,17 @@ sealed interface Timer {
         }
     }
 
-    record Numbered(Kind kind, long number) implements Timer {
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Numbered same && same.kind == kind && same.number == number;
-        }
-
-        @Override
-        public int hashCode() {
-            return 31 * Long.hashCode(number) + kind.ordinal();
-        }
-    }
+    record Numbered(Kind kind, long number) implements Timer {}
 
     record SuspicionExpiry(String node) implements Timer {}
 
-    record Stranger(Address address) implements Timer {}
+    record UnknownSender(Address address) implements Timer {}
 
     record QueryEnd(QueryKey key) implements Timer {}
 
-    record Reminder(QueryKey key) implements Timer {}
+    record QueryResend(QueryKey key) implements Timer {}
 
-    record AnswerBy(QueryKey key) implements Timer {}
+    record ResponseDeadline(QueryKey key) implements Timer {}
 
-    record Pruning(String node) implements Timer {}
+    record Prune(String node) implements Timer {}
 }

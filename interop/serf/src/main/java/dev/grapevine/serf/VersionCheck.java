@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether two node tables may merge: every node must speak a version that all living nodes understand. Source:
- * hashicorp/memberlist, memberlist.go, verifyProtocol.
+ * Checks that two node tables can be merged: every node must use a protocol version that all alive nodes support.
+ * Source: hashicorp/memberlist, memberlist.go, verifyProtocol.
  */
 final class VersionCheck {
     private int protocolMin;
@@ -18,7 +18,7 @@ final class VersionCheck {
 
     private VersionCheck() {}
 
-    /** Null, or an error that names the incompatible node. */
+    /** Returns an error that names an incompatible node, or null. */
     static @Nullable String check(Collection<Node> local, List<PushPull.NodeState> remote) {
         VersionCheck check = new VersionCheck();
         for (Node node : local) if (node.state == PushPull.State.ALIVE) check.narrow(node.versions);
@@ -28,13 +28,13 @@ final class VersionCheck {
         }
         for (PushPull.NodeState node : remote) {
             Versions versions = Versions.of(node.vsn());
-            // Skips a node with a short version array. Otherwise that one node would stop all exchanges.
+            // Skip a node with a short version array; otherwise it would make every push/pull fail.
             if (versions == null) continue;
-            String error = check.judge(node.name(), versions);
+            String error = check.verify(node.name(), versions);
             if (error != null) return error;
         }
         for (Node node : local) {
-            String error = check.judge(node.name, node.versions);
+            String error = check.verify(node.name, node.versions);
             if (error != null) return error;
         }
         return null;
@@ -47,14 +47,14 @@ final class VersionCheck {
         delegateMax = Math.min(delegateMax, versions.delegateMax());
     }
 
-    private @Nullable String judge(String name, Versions versions) {
+    private @Nullable String verify(String name, Versions versions) {
         int protocol = versions.protocolCur();
         if (protocol < protocolMin || protocol > protocolMax)
             return "Node '" + name + "' protocol version (" + protocol + ") is incompatible: [" + protocolMin + ", "
                     + protocolMax + "]";
-        int spoken = versions.delegateCur();
-        if (spoken < delegateMin || spoken > delegateMax)
-            return "Node '" + name + "' delegate protocol version (" + spoken + ") is incompatible: [" + delegateMin
+        int delegate = versions.delegateCur();
+        if (delegate < delegateMin || delegate > delegateMax)
+            return "Node '" + name + "' delegate protocol version (" + delegate + ") is incompatible: [" + delegateMin
                     + ", " + delegateMax + "]";
         return null;
     }

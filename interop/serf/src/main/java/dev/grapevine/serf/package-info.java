@@ -1,4 +1,4 @@
-/** Serf in its own words: the machine, its commands and events, its messages. */
+/** The Serf protocol as a deterministic state machine, with its commands, events and messages. */
 @NullMarked
 package dev.grapevine.serf;
 

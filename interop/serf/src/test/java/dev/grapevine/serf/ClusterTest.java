@@ -27,7 +27,7 @@ class ClusterTest {
     private static void assertNobodyFailed(TestCluster cluster) {
         for (Member member : cluster.members)
             for (SerfEvent.MembersChanged changed : member.seen(SerfEvent.MembersChanged.class))
-                assertThat(changed.change()).as("%s: %s", member, changed).isNotEqualTo(SerfEvent.Change.FAILED);
+                assertThat(changed.change()).as("%s: %s", member, changed).isNotEqualTo(SerfEvent.MemberEventType.FAILED);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -81,8 +81,8 @@ class ClusterTest {
                 60 * SECOND, () -> cluster.up().stream().allMatch(m -> cluster.status(m, "n5") == MemberStatus.FAILED));
         assertThat(took).isBetween(SECOND, 30 * SECOND);
         for (Member member : cluster.up()) {
-            SerfEvent.Changed failed = member.seen(SerfEvent.MembersChanged.class).stream()
-                    .filter(changed -> changed.change() == SerfEvent.Change.FAILED)
+            SerfEvent.MemberChange failed = member.seen(SerfEvent.MembersChanged.class).stream()
+                    .filter(changed -> changed.change() == SerfEvent.MemberEventType.FAILED)
                     .findFirst()
                     .orElseThrow()
                     .members()
@@ -161,7 +161,7 @@ class ClusterTest {
         TestCluster cluster = new TestCluster(6);
         for (int i = 1; i <= 8; i++)
             cluster.add(TestCluster.settings("n" + i, TestCluster.address(i))
-                    .forgetAfterNanos(60 * SECOND, 24 * 3600 * SECOND));
+                    .reapAfterNanos(60 * SECOND, 24 * 3600 * SECOND));
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
         cluster.partition(member -> cluster.members.indexOf(member) < 4);
@@ -227,8 +227,8 @@ class ClusterTest {
         assertThat(asker.seen(SerfEvent.QueryAcked.class))
                 .extracting(SerfEvent.QueryAcked::from)
                 .containsExactlyInAnyOrder("n2", "n4", "n6", "n8");
-        assertThat(asker.seen(SerfEvent.QueryAnswered.class))
-                .extracting(SerfEvent.QueryAnswered::from)
+        assertThat(asker.seen(SerfEvent.QueryResponseReceived.class))
+                .extracting(SerfEvent.QueryResponseReceived::from)
                 .containsExactlyInAnyOrder("n2", "n4", "n6", "n8");
         assertThat(asker.events.get(asker.events.size() - 1)).isEqualTo(new SerfEvent.QueryDone(key));
     }

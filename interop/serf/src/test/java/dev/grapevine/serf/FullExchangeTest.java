@@ -12,13 +12,13 @@ import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.Versions;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,10 +48,10 @@ class FullExchangeTest {
     /** A peer sends {@code nodes} as its whole table. */
     private void exchange(Member with, List<PushPull.NodeState> nodes) {
         StreamCodec codec =
-                new StreamCodec(new Wire(Bytes.EMPTY, true, 1), new Sealer(new Keyring(List.of()), cluster.random));
+                new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
         PushPull table = new PushPull(true, nodes, Bytes.EMPTY);
         cluster.give(with, new Input.StreamAccepted(-1000, SENDER));
-        Bytes sealed = codec.seal(table, true);
+        Bytes sealed = codec.encode(table, true);
         cluster.give(with, new Input.StreamBytes(-1000, sealed.buffer()));
         cluster.give(with, new Input.Tick());
     }
@@ -87,7 +87,7 @@ class FullExchangeTest {
         cluster.run(30 * SECOND);
         for (Member member : cluster.members)
             assertThat(member.seen(SerfEvent.MembersChanged.class))
-                    .noneMatch(changed -> changed.change() == SerfEvent.Change.FAILED);
+                    .noneMatch(changed -> changed.change() == SerfEvent.MemberEventType.FAILED);
         assertThat(cluster.allSeeAlive(cluster.members)).isTrue();
     }
 
@@ -105,7 +105,7 @@ class FullExchangeTest {
     }
 
     private void deliver(Member member, Message message) {
-        MsgPackWriter to = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter to = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(message, to);
         cluster.give(member, new Input.Datagram(SENDER, to.view()));
     }
@@ -117,7 +117,7 @@ class FullExchangeTest {
         cluster.command(third, new SerfCommand.Leave());
         cluster.run(10 * SECOND);
         cluster.kill(third);
-        deliver(first, new Message.User(new SerfMessage.Join(100, "n3").encoded()));
+        deliver(first, new Message.User(new SerfMessage.Join(100, "n3").encode()));
         assertThat(cluster.status(first, "n3")).isEqualTo(MemberStatus.LEFT);
         Member fourth = cluster.add(4);
         cluster.join(fourth, first);
@@ -131,7 +131,7 @@ class FullExchangeTest {
     void anExchangeDoesNotOvertakeADepartureThatIsStillOnItsWay() {
         Member first = cluster.members.get(0);
         Member fourth = cluster.add(4);
-        Message leaving = new Message.User(new SerfMessage.Leave(50, "n3", false).encoded());
+        Message leaving = new Message.User(new SerfMessage.Leave(50, "n3", false).encode());
         cluster.members.get(2).side = 1; // otherwise it would refute
         deliver(first, leaving);
         cluster.join(fourth, first);
@@ -162,7 +162,7 @@ class FullExchangeTest {
         List<String> known = names(first);
         assertThat(known).hasSizeLessThan(200);
         long sent = first.datagrams;
-        MsgPackWriter ping = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter ping = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(new Message.Ping(7, "n1", null, 0, ""), ping);
         for (int i = 0; i < 100; i++) cluster.give(first, new Input.Datagram(SENDER, ping.view()));
         assertThat(first.datagrams).isGreaterThanOrEqualTo(sent + 100);
@@ -186,12 +186,12 @@ class FullExchangeTest {
     /** The answer to a newcomer that knows {@code nodes}, when it joins. */
     private PushPull answer(Member with, List<PushPull.NodeState> nodes) {
         StreamCodec codec =
-                new StreamCodec(new Wire(Bytes.EMPTY, true, 1), new Sealer(new Keyring(List.of()), cluster.random));
+                new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
         PushPull table = new PushPull(true, nodes, Bytes.EMPTY);
         long now = cluster.now() - with.bornNanos;
         Effects effects = new Effects();
         with.machine.handle(new Input.StreamAccepted(-1000, SENDER), now, effects);
-        with.machine.handle(new Input.StreamBytes(-1000, codec.seal(table, true).buffer()), now, effects);
+        with.machine.handle(new Input.StreamBytes(-1000, codec.encode(table, true).buffer()), now, effects);
         with.machine.handle(new Input.Tick(), now, effects);
         for (Effect effect : effects.list())
             if (effect instanceof Effect.WriteStream(long stream, var bytes)

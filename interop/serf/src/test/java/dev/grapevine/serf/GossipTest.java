@@ -25,7 +25,7 @@ class GossipTest {
 
     @Test
     void gossipReachesEveryNodeOnceBeforeAnyNodeTwice() {
-        Turns turns = new Turns(RandomGeneratorFactory.of("L64X128MixRandom").create(1));
+        RoundRobin turns = new RoundRobin(RandomGeneratorFactory.of("L64X128MixRandom").create(1));
         Node gone = node(0);
         turns.add(gone);
         for (int i = 1; i < 10; i++) turns.add(node(i));
@@ -68,7 +68,7 @@ class GossipTest {
         queue.add(Bytes.of(new byte[] {Message.ALIVE, 1}), "n1", null);
         queue.add(Bytes.of(new byte[] {Message.SUSPECT, 1}), "n1", null);
         List<Bytes> taken = new ArrayList<>();
-        queue.repeat(2, 100, taken);
+        queue.peek(2, 100, taken);
         queue.take(2, "n1", 2, 100, taken);
         assertThat(taken).hasSize(2); // the accusation replaced the older message, and the accused must receive it
         assertThat(queue.size()).isZero();

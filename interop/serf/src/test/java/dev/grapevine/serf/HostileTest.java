@@ -14,13 +14,13 @@ import dev.grapevine.serf.memberlist.Lzw;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.Versions;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
@@ -41,8 +41,8 @@ class HostileTest {
         return RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     }
 
-    private static Sealer noKeys() {
-        return new Sealer(new Keyring(List.of()), generator(1));
+    private static Encryptor noKeys() {
+        return new Encryptor(new Keyring(List.of()), generator(1));
     }
 
     private static List<byte[]> vectors(String prefix) throws IOException {
@@ -65,7 +65,7 @@ class HostileTest {
     @Test
     void damagedPacketsAreReadOrRefused() throws IOException {
         RandomGenerator random = generator(1);
-        PacketCodec codec = new PacketCodec(new Wire(Bytes.EMPTY, true, 1), noKeys());
+        PacketCodec codec = new PacketCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
         List<byte[]> vectors = vectors("udp-");
         int refused = 0;
         for (int i = 0; i < 40_000; i++) {
@@ -73,7 +73,7 @@ class HostileTest {
             if (bytes.length > 5 && bytes[0] == Message.HAS_CRC) bytes = Arrays.copyOfRange(bytes, 5, bytes.length);
             List<Message> messages = new ArrayList<>();
             try {
-                codec.open(ByteBuffer.wrap(bytes), messages);
+                codec.decode(ByteBuffer.wrap(bytes), messages);
             } catch (MalformedMessageException e) {
                 refused++;
             }
@@ -123,7 +123,7 @@ class HostileTest {
         machine.handle(
                 new Input.Commanded(1, new SerfCommand.SendUserEvent("news", Bytes.of(news), false)), 0, effects);
         effects.clear();
-        Bytes ping = Outbox.encoded(new Message.Ping(7, "n1", null, 0, ""));
+        Bytes ping = Outbox.encode(new Message.Ping(7, "n1", null, 0, ""));
         machine.handle(new Input.Datagram(STRANGER, ByteBuffer.wrap(ping.array())), 1, effects);
         assertThat(effects.list())
                 .filteredOn(Effect.SendDatagram.class::isInstance)
@@ -165,54 +165,54 @@ class HostileTest {
         byte[] zeros = new byte[4 * 1024 * 1024];
         byte[] packed = new Lzw().compress(zeros, 0, zeros.length);
         assertThat(packed.length).isLessThan(zeros.length / 100);
-        MsgPackWriter bomb = new MsgPackWriter(Dialect.GOSSIP);
-        bomb.octet(Message.COMPRESS).map(2).text("Algo").unsigned(0).text("Buf").bytes(Bytes.of(packed));
-        PacketCodec codec = new PacketCodec(new Wire(Bytes.EMPTY, true, 1), noKeys());
-        assertThatThrownBy(() -> codec.open(bomb.view(), new ArrayList<>()))
+        MsgPackWriter bomb = new MsgPackWriter(Encoding.GOSSIP);
+        bomb.octet(Message.COMPRESS).map(2).string("Algo").unsigned(0).string("Buf").bytes(Bytes.of(packed));
+        PacketCodec codec = new PacketCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
+        assertThatThrownBy(() -> codec.decode(bomb.view(), new ArrayList<>()))
                 .isInstanceOf(MalformedMessageException.class)
                 .hasMessageContaining("above");
     }
 
     @Test
     void aDecompressionBombOnAStreamIsRefusedToo() {
-        byte[] zeros = new byte[StreamCodec.MAX_UNPACKED_BYTES + 1];
-        MsgPackWriter bomb = new MsgPackWriter(Dialect.GOSSIP);
+        byte[] zeros = new byte[StreamCodec.MAX_DECOMPRESSED_BYTES + 1];
+        MsgPackWriter bomb = new MsgPackWriter(Encoding.GOSSIP);
         Bytes packed = Bytes.of(new Lzw().compress(zeros, 0, zeros.length));
-        bomb.octet(Message.COMPRESS).map(2).text("Algo").unsigned(0).text("Buf").bytes(packed);
-        StreamCodec codec = new StreamCodec(new Wire(Bytes.EMPTY, true, 1), noKeys());
+        bomb.octet(Message.COMPRESS).map(2).string("Algo").unsigned(0).string("Buf").bytes(packed);
+        StreamCodec codec = new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
         assertThat(new StreamDecoder(codec, false).feed(bomb.view()))
                 .isInstanceOfSatisfying(
-                        StreamDecoder.Outcome.Useless.class,
+                        StreamDecoder.Outcome.Invalid.class,
                         refused -> assertThat(refused.reason()).contains("above"));
     }
 
     @Test
     void streamsThatAnnounceTooManyBytesAreClosedAtOnce() {
-        StreamCodec codec = new StreamCodec(new Wire(Bytes.EMPTY, true, 1), noKeys());
-        MsgPackWriter nodes = new MsgPackWriter(Dialect.GOSSIP);
+        StreamCodec codec = new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
+        MsgPackWriter nodes = new MsgPackWriter(Encoding.GOSSIP);
         nodes.octet(Message.PUSH_PULL)
                 .map(3)
-                .text("Nodes")
+                .string("Nodes")
                 .signed(2_000_000)
-                .text("UserStateLen")
+                .string("UserStateLen")
                 .signed(0);
-        nodes.text("Join").bool(true);
+        nodes.string("Join").bool(true);
         assertThat(new StreamDecoder(codec, false).feed(nodes.view()))
-                .isInstanceOf(StreamDecoder.Outcome.Useless.class);
-        MsgPackWriter state = new MsgPackWriter(Dialect.GOSSIP);
+                .isInstanceOf(StreamDecoder.Outcome.Invalid.class);
+        MsgPackWriter state = new MsgPackWriter(Encoding.GOSSIP);
         state.octet(Message.PUSH_PULL)
                 .map(3)
-                .text("Nodes")
+                .string("Nodes")
                 .signed(0)
-                .text("UserStateLen")
+                .string("UserStateLen")
                 .signed(-1);
-        state.text("Join").bool(true);
+        state.string("Join").bool(true);
         assertThat(new StreamDecoder(codec, false).feed(state.view()))
-                .isInstanceOf(StreamDecoder.Outcome.Useless.class);
+                .isInstanceOf(StreamDecoder.Outcome.Invalid.class);
     }
 
     private static ByteBuffer packet(Message message) {
-        MsgPackWriter to = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter to = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(message, to);
         return to.toBytes().buffer();
     }
@@ -237,28 +237,28 @@ class HostileTest {
         send(cluster, target, new Message.Alive(1, "nowhere", Bytes.hex("7f01"), 7946, null, vsn));
         SerfMessage.Query empty =
                 new SerfMessage.Query(50, 7, ip, 7946, "x", List.of(Bytes.EMPTY), 0, 0, SECOND, "q", null);
-        send(cluster, target, new Message.User(empty.encoded()));
+        send(cluster, target, new Message.User(empty.encode()));
         SerfMessage.Query slow = new SerfMessage.Query(
                 50,
                 8,
                 ip,
                 7946,
                 "x",
-                List.of(new QueryFilter.Tag("role", "(a*)*(a*)*b{1000}{1000}").encoded()),
+                List.of(new QueryFilter.Tag("role", "(a*)*(a*)*b{1000}{1000}").encode()),
                 0,
                 0,
                 Long.MAX_VALUE,
                 "q",
                 null);
-        send(cluster, target, new Message.User(slow.encoded()));
-        send(cluster, target, new Message.User(new SerfMessage.Join(-1, "n2").encoded()));
+        send(cluster, target, new Message.User(slow.encode()));
+        send(cluster, target, new Message.User(new SerfMessage.Join(-1, "n2").encode()));
         cluster.run(30 * SECOND);
         assertThat(cluster.allSeeAlive(cluster.members)).isTrue();
         for (Member member : cluster.members) {
             assertThat(member.seen(SerfEvent.QueryReceived.class)).isEmpty();
             assertThat(cluster.stats(member).memberTime()).isLessThan(1000);
         }
-        assertThat(cluster.stats(target).counters().get("messages_refused")).isEqualTo(6);
+        assertThat(cluster.stats(target).metrics().get("messages_refused")).isEqualTo(6);
     }
 
     @Test
@@ -266,7 +266,7 @@ class HostileTest {
         TestCluster cluster = new TestCluster(44);
         for (int i = 1; i <= 5; i++)
             cluster.add(
-                    TestCluster.settings("n" + i, TestCluster.address(i)).forgetAfterNanos(60 * SECOND, 60 * SECOND));
+                    TestCluster.settings("n" + i, TestCluster.address(i)).reapAfterNanos(60 * SECOND, 60 * SECOND));
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
         Member failing = cluster.members.get(3);
@@ -279,7 +279,7 @@ class HostileTest {
         for (Member viewer : cluster.up()) {
             assertThat(cluster.view(viewer)).extracting(SerfMember::name).containsExactlyInAnyOrder("n1", "n2", "n3");
             assertThat(viewer.seen(SerfEvent.MembersChanged.class))
-                    .filteredOn(changed -> changed.change() == SerfEvent.Change.REAP)
+                    .filteredOn(changed -> changed.change() == SerfEvent.MemberEventType.REAP)
                     .extracting(changed -> changed.members().get(0).member().name())
                     .containsExactlyInAnyOrder("n4", "n5");
         }
@@ -305,8 +305,8 @@ class HostileTest {
         cluster.run(5 * SECOND);
         Member target = cluster.members.get(0);
         for (int i = 1; i <= 30_000; i++) {
-            send(cluster, target, new Message.User(new SerfMessage.Join(i, "ghost" + i).encoded()));
-            send(cluster, target, new Message.User(new SerfMessage.UserEvent(5, "e" + i, null, false).encoded()));
+            send(cluster, target, new Message.User(new SerfMessage.Join(i, "ghost" + i).encode()));
+            send(cluster, target, new Message.User(new SerfMessage.UserEvent(5, "e" + i, null, false).encode()));
         }
         SerfStats stats = cluster.stats(target);
         assertThat(stats.intentQueue()).isLessThanOrEqualTo(8192);

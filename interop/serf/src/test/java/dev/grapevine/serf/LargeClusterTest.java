@@ -60,9 +60,9 @@ class LargeClusterTest {
         public void performing(long atNanos, Host host, Effect effect) {
             if (!(effect instanceof Effect.Publish(Event event))) return;
             String self = "n" + host.index();
-            if (event instanceof SerfEvent.MembersChanged(SerfEvent.Change change, var members)
-                    && change == SerfEvent.Change.FAILED)
-                for (SerfEvent.Changed each : members)
+            if (event instanceof SerfEvent.MembersChanged(SerfEvent.MemberEventType change, var members)
+                    && change == SerfEvent.MemberEventType.FAILED)
+                for (SerfEvent.MemberChange each : members)
                     if (!mayFail.contains(each.member().name()) && !mayFail.contains(self))
                         breaches.add(atNanos / 1_000_000 + " ms: " + self + " calls "
                                 + each.member().name() + " failed: " + each.evidence());
@@ -187,7 +187,7 @@ class LargeClusterTest {
         sim.runFor(Duration.ofMillis(1));
         SerfStats calm = (SerfStats) quiet.result();
         assertThat(calm.intentQueue() + calm.eventQueue() + calm.queryQueue()).isZero();
-        assertThat(calm.counters().get("member_queue")).isZero();
+        assertThat(calm.metrics().get("member_queue")).isZero();
         assertThat(watch.breaches).isEmpty();
     }
 

@@ -13,13 +13,13 @@ import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.Timings;
 import dev.grapevine.serf.memberlist.Versions;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,7 @@ class RulesTest {
     private final RandomGenerator generator =
             RandomGeneratorFactory.of("L64X128MixRandom").create(5);
     private final PacketCodec codec =
-            new PacketCodec(new Wire(Bytes.EMPTY, true, 1), new Sealer(new Keyring(List.of()), generator));
+            new PacketCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), generator));
     private final Effects effects = new Effects();
     private final List<SerfEvent> events = new ArrayList<>();
     private SerfMachine machine = machine(TestCluster.settings("n1", TestCluster.address(1)));
@@ -64,20 +64,20 @@ class RulesTest {
         machine.handle(input, now, effects);
         List<Message> sent = new ArrayList<>();
         for (Effect effect : effects.list()) {
-            if (effect instanceof Effect.SendDatagram(Address to, var packet)) codec.open(packet.duplicate(), sent);
+            if (effect instanceof Effect.SendDatagram(Address to, var packet)) codec.decode(packet.duplicate(), sent);
             if (effect instanceof Effect.Publish(SerfEvent event)) events.add(event);
         }
         return sent;
     }
 
     private List<Message> receive(Message message) {
-        MsgPackWriter to = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter to = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(message, to);
         return give(new Input.Datagram(PEER, to.view()));
     }
 
     private static Message.Alive alive(String name, int host, long incarnation) {
-        Bytes meta = Meta.encode(Map.of(), 5);
+        Bytes meta = TagCodec.encode(Map.of(), 5);
         return new Message.Alive(
                 incarnation, name, NodeAddress.of(TestCluster.address(host)).ip(), 7946, meta, VSN);
     }
@@ -122,9 +122,9 @@ class RulesTest {
         give(new Input.StreamConnected(opened));
         pass(9 * SECOND);
         StreamCodec streams =
-                new StreamCodec(new Wire(Bytes.EMPTY, true, 1), new Sealer(new Keyring(List.of()), generator));
+                new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), generator));
         PushPull answer = new PushPull(false, List.of(), Bytes.EMPTY);
-        give(new Input.StreamBytes(opened, streams.seal(answer, false).buffer()));
+        give(new Input.StreamBytes(opened, streams.encode(answer, false).buffer()));
         give(new Input.Tick());
         assertThat(effects.list()).contains(new Effect.Answer(commands, new SerfCommand.Joined(1, List.of())));
     }
@@ -142,7 +142,7 @@ class RulesTest {
         List<Message> sent = receive(new Message.Ping(77, "n1", null, 0, ""));
         Message.Ack ack = (Message.Ack) sent.get(0);
         assertThat(ack.seqNo()).isEqualTo(77);
-        Coordinate coordinate = Objects.requireNonNull(Place.read(ack.payload()));
+        Coordinate coordinate = Objects.requireNonNull(WireCoordinate.read(ack.payload()));
         assertThat(coordinate.height()).isCloseTo(Coordinate.origin().height(), within(1e-11));
         assertThat(coordinate.error()).isEqualTo(Coordinate.origin().error());
     }
@@ -224,11 +224,11 @@ class RulesTest {
     void aPruneAtTheTimeOfTheForcedLeaveIsObeyed() {
         receive(alive("n2", 2, 1));
         receive(new Message.Dead(1, "n2", "n3"));
-        receive(new Message.User(new SerfMessage.Leave(7, "n2", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(7, "n2", false).encode()));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEFT);
-        receive(new Message.User(new SerfMessage.Leave(7, "n2", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(7, "n2", false).encode()));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEFT);
-        receive(new Message.User(new SerfMessage.Leave(7, "n2", true).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(7, "n2", true).encode()));
         assertThat(status("n2")).isEqualTo(MemberStatus.NONE);
     }
 
@@ -287,13 +287,13 @@ class RulesTest {
         "0, 1, 0.49, true"
     })
     void aCoordinateThatMovedOrBecameMoreCertainIsSent(double millis, double error, double then, boolean due) {
-        AckCoordinates acks = new AckCoordinates();
+        CoordinateThrottle acks = new CoordinateThrottle();
         double[] vec = new double[Coordinate.DIMENSIONS];
         vec[3] = 0.002;
-        assertThat(acks.isDue(PEER, new Coordinate(vec, error, 0, 0.001))).isTrue();
+        assertThat(acks.shouldSend(PEER, new Coordinate(vec, error, 0, 0.001))).isTrue();
         vec[3] += millis / 1000;
-        assertThat(acks.isDue(PEER, new Coordinate(vec, then, 0, 0.001))).isEqualTo(due);
-        assertThat(acks.isDue(PEER, new Coordinate(vec, then, 0, 0.001))).isFalse();
+        assertThat(acks.shouldSend(PEER, new Coordinate(vec, then, 0, 0.001))).isEqualTo(due);
+        assertThat(acks.shouldSend(PEER, new Coordinate(vec, then, 0, 0.001))).isFalse();
     }
 
     @Test
@@ -355,7 +355,7 @@ class RulesTest {
     void aMemberThatSaysGoodbyeLeftAndOneThatPeersCallDeadFailed() {
         receive(alive("n2", 2, 1));
         receive(alive("n3", 3, 1));
-        receive(new Message.User(new SerfMessage.Leave(4, "n2", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(4, "n2", false).encode()));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEAVING);
         receive(new Message.Dead(1, "n2", "n2"));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEFT);
@@ -373,7 +373,7 @@ class RulesTest {
 
     @Test
     void anIntentThatComesBeforeItsMemberIsKept() {
-        receive(new Message.User(new SerfMessage.Leave(4, "n2", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(4, "n2", false).encode()));
         receive(alive("n2", 2, 1));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEAVING);
     }
@@ -381,8 +381,8 @@ class RulesTest {
     @Test
     void aLeaveIntentAboutUsIsAnsweredWithAJoinIntent() {
         receive(alive("n2", 2, 1));
-        receive(new Message.User(new SerfMessage.Leave(40, "n1", true).encoded()));
-        Message.User join = new Message.User(new SerfMessage.Join(41, "n1").encoded());
+        receive(new Message.User(new SerfMessage.Leave(40, "n1", true).encode()));
+        Message.User join = new Message.User(new SerfMessage.Join(41, "n1").encode());
         assertThat(pass(SECOND)).contains(join);
         assertThat(status("n1")).isEqualTo(MemberStatus.ALIVE);
     }
@@ -390,19 +390,19 @@ class RulesTest {
     @Test
     void aLeaveIntentAsOldAsOurLastJoinIntentIsAnsweredToo() {
         receive(alive("n2", 2, 1));
-        receive(new Message.User(new SerfMessage.Leave(40, "n1", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(40, "n1", false).encode()));
         pass(SECOND);
         // A member that received this intent before our join intent of the same time would see us leaving for ever.
-        receive(new Message.User(new SerfMessage.Leave(41, "n1", false).encoded()));
-        assertThat(pass(SECOND)).contains(new Message.User(new SerfMessage.Join(42, "n1").encoded()));
-        receive(new Message.User(new SerfMessage.Leave(41, "n1", false).encoded()));
-        assertThat(pass(SECOND)).doesNotContain(new Message.User(new SerfMessage.Join(43, "n1").encoded()));
+        receive(new Message.User(new SerfMessage.Leave(41, "n1", false).encode()));
+        assertThat(pass(SECOND)).contains(new Message.User(new SerfMessage.Join(42, "n1").encode()));
+        receive(new Message.User(new SerfMessage.Leave(41, "n1", false).encode()));
+        assertThat(pass(SECOND)).doesNotContain(new Message.User(new SerfMessage.Join(43, "n1").encode()));
     }
 
     @Test
     void aMemberThatStaysAfterALeaveIntentIsAliveAgain() {
         receive(alive("n2", 2, 1));
-        receive(new Message.User(new SerfMessage.Leave(40, "n2", false).encoded()));
+        receive(new Message.User(new SerfMessage.Leave(40, "n2", false).encode()));
         assertThat(status("n2")).isEqualTo(MemberStatus.LEAVING);
         // It answers all probes and announces its incarnation so often that no suspicion lasts.
         for (int i = 2; i < 80; i++) {
@@ -457,7 +457,7 @@ class RulesTest {
     @Test
     void anEventWithoutPayloadIsTheSameAsOneWithAnEmptyPayload() {
         for (Bytes payload : new Bytes[] {null, Bytes.EMPTY})
-            receive(new Message.User(new SerfMessage.UserEvent(5, "deploy", payload, false).encoded()));
+            receive(new Message.User(new SerfMessage.UserEvent(5, "deploy", payload, false).encode()));
         assertThat(events)
                 .filteredOn(SerfEvent.UserEventReceived.class::isInstance)
                 .hasSize(1);
@@ -470,8 +470,8 @@ class RulesTest {
         events.clear();
         receive(alive("n2", 2, 1));
         receive(alive("n3", 3, 1));
-        receive(new Message.User(new SerfMessage.UserEvent(3, "deploy", Bytes.utf8("old"), true).encoded()));
-        receive(new Message.User(new SerfMessage.UserEvent(4, "deploy", Bytes.utf8("new"), true).encoded()));
+        receive(new Message.User(new SerfMessage.UserEvent(3, "deploy", Bytes.utf8("old"), true).encode()));
+        receive(new Message.User(new SerfMessage.UserEvent(4, "deploy", Bytes.utf8("new"), true).encode()));
         assertThat(events).noneMatch(SerfEvent.MembersChanged.class::isInstance);
         for (int i = 0; i < 20; i++) {
             pass(100_000_000L);
@@ -497,9 +497,9 @@ class RulesTest {
 
     @Test
     void aNodeOfProtocolTwoAnnouncesItsRoleAlone() {
-        assertThat(Meta.encode(Map.of("role", "web", "x", "y"), 2)).isEqualTo(Bytes.utf8("web"));
-        assertThat(Meta.decode(Bytes.utf8("web"))).containsExactly(Map.entry("role", "web"));
-        assertThat(Meta.decode(null)).containsExactly(Map.entry("role", ""));
+        assertThat(TagCodec.encode(Map.of("role", "web", "x", "y"), 2)).isEqualTo(Bytes.utf8("web"));
+        assertThat(TagCodec.decode(Bytes.utf8("web"))).containsExactly(Map.entry("role", "web"));
+        assertThat(TagCodec.decode(null)).containsExactly(Map.entry("role", ""));
     }
 
     @Test
@@ -513,8 +513,8 @@ class RulesTest {
             assertThat(effect).isInstanceOf(Effect.OpenStream.class);
             assertThat(((Effect.OpenStream) effect).to()).isEqualTo(PEER);
         });
-        receive(new Message.User(new SerfMessage.UserEvent(9, "old", null, false).encoded()));
-        receive(new Message.User(new SerfMessage.UserEvent(10, "new", null, false).encoded()));
+        receive(new Message.User(new SerfMessage.UserEvent(9, "old", null, false).encode()));
+        receive(new Message.User(new SerfMessage.UserEvent(10, "new", null, false).encode()));
         assertThat(events.stream().filter(SerfEvent.UserEventReceived.class::isInstance))
                 .containsExactly(new SerfEvent.UserEventReceived(10, "new", null, false));
         assertThat(events).contains(new SerfEvent.SnapshotLine("event-clock: 10"));
@@ -529,8 +529,8 @@ class RulesTest {
             keys.add(Bytes.of(key));
         }
         machine = machine(TestCluster.settings("n1", TestCluster.address(1)).keys(keys));
-        Sealer sealer = new Sealer(new Keyring(keys), generator);
-        PacketCodec sealed = new PacketCodec(new Wire(Bytes.EMPTY, true, 1), sealer);
+        Encryptor sealer = new Encryptor(new Keyring(keys), generator);
+        PacketCodec sealed = new PacketCodec(new WireSettings(Bytes.EMPTY, true, 1), sealer);
         give(new Input.Tick());
         ask0(sealed, new SerfCommand.ListKeys());
     }
@@ -540,7 +540,7 @@ class RulesTest {
         machine.handle(new Input.Commanded(++commands, command), now, effects);
         List<Message> sent = new ArrayList<>();
         for (Effect effect : effects.list())
-            if (effect instanceof Effect.SendDatagram(Address to, var packet)) sealed.open(packet.duplicate(), sent);
+            if (effect instanceof Effect.SendDatagram(Address to, var packet)) sealed.decode(packet.duplicate(), sent);
         Message.User user = (Message.User) sent.get(0);
         SerfMessage.QueryResponse response = (SerfMessage.QueryResponse) SerfMessage.decode(user.payload());
         SerfMessage.KeyResponse keys =

@@ -126,8 +126,8 @@ class SimulatorTest {
             public void performing(long atNanos, Host host, Effect effect) {
                 if (!(effect instanceof Effect.Publish(Event event))) return;
                 if (event instanceof SerfEvent.UserEventReceived) receivers.add(host.index());
-                if (event instanceof SerfEvent.MembersChanged(SerfEvent.Change change, var members)
-                        && change == SerfEvent.Change.FAILED)
+                if (event instanceof SerfEvent.MembersChanged(SerfEvent.MemberEventType change, var members)
+                        && change == SerfEvent.MemberEventType.FAILED)
                     failed.add(members.get(0).member().name());
             }
         });

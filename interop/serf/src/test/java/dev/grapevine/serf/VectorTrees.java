@@ -69,7 +69,7 @@ final class VectorTrees {
                 if (m.payload().at(0) >= SerfMessage.TYPES.size()) {
                     tree.putObject("serf")
                             .put("layer", "raw")
-                            .put("text", m.payload().text());
+                            .put("text", m.payload().asString());
                 } else tree.set("serf", serf(SerfMessage.decode(m.payload())));
                 return tree;
             }
@@ -82,7 +82,7 @@ final class VectorTrees {
         if (!(message instanceof Message.User(Bytes payload))) return of(message);
         ObjectNode tree = head(JSON.createObjectNode(), "user", Message.USER);
         tree.putObject("header").put("UserMsgLen", payload.size());
-        return tree.put("payload_text", payload.text());
+        return tree.put("payload_text", payload.asString());
     }
 
     private static JsonNode pushPull(PushPull pushPull) {
@@ -99,10 +99,10 @@ final class VectorTrees {
             one.put("State", node.state()).set("Vsn", bytes(node.vsn()));
             one.set("Meta", meta(node.meta()));
         }
-        if (!SerfMessage.is(PushPullState.class, pushPull.userState())) {
+        if (!SerfMessage.hasType(PushPullState.class, pushPull.userState())) {
             tree.putObject("user_state")
                     .put("layer", "raw")
-                    .put("text", pushPull.userState().text());
+                    .put("text", pushPull.userState().asString());
             return tree;
         }
         ObjectNode state = head(tree.putObject("user_state"), "pushPull", 2);
@@ -123,7 +123,7 @@ final class VectorTrees {
             if (slot.events().isEmpty()) continue;
             ObjectNode one = slots.putObject(String.valueOf(i)).put("LTime", slot.lTime());
             var list = one.putArray("Events");
-            for (PushPullState.Recorded event : slot.events())
+            for (PushPullState.BufferedEvent event : slot.events())
                 list.addObject().put("Name", event.name()).set("Payload", bytes(event.payload()));
         }
         return body;
@@ -178,7 +178,7 @@ final class VectorTrees {
             case SerfMessage.Relay m -> {
                 head(tree, "relay", SerfMessage.TYPES.indexOf(message.getClass()));
                 ObjectNode to = JSON.createObjectNode();
-                SerfMessage.Endpoint at = m.header().destAddr();
+                SerfMessage.UdpAddress at = m.header().destAddr();
                 to.put("Port", at.port()).put("Zone", at.zone()).set("IP", bytes(at.ip()));
                 tree.putObject("header").put("DestName", m.header().destName()).set("DestAddr", to);
                 tree.set("inner", serf(SerfMessage.decode(m.message())));
@@ -227,7 +227,7 @@ final class VectorTrees {
 
     private static JsonNode ackPayload(@Nullable Bytes payload) {
         JsonNode tree = bytes(payload);
-        Coordinate at = Place.read(payload);
+        Coordinate at = WireCoordinate.read(payload);
         if (payload == null || at == null) return tree;
         ((ObjectNode) tree).put("ping_version", payload.at(0));
         Map<String, Object> coordinate = new LinkedHashMap<>();
@@ -242,7 +242,7 @@ final class VectorTrees {
     private static JsonNode meta(@Nullable Bytes meta) {
         JsonNode tree = bytes(meta);
         if (meta != null && meta.size() > 0 && meta.at(0) == 0xFF)
-            ((ObjectNode) tree).set("tags", JSON.valueToTree(Meta.decode(meta)));
+            ((ObjectNode) tree).set("tags", JSON.valueToTree(TagCodec.decode(meta)));
         return tree;
     }
 

@@ -9,12 +9,12 @@ import dev.grapevine.serf.memberlist.Lzw;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -73,17 +73,17 @@ class VectorsTest {
     }
 
     /** The configuration of the vector's sender. */
-    private static Wire wire(JsonNode vector, String name) {
+    private static WireSettings wire(JsonNode vector, String name) {
         JsonNode encrypt = layer(vector, "encrypt");
-        return new Wire(
+        return new WireSettings(
                 Bytes.utf8(name.contains("label") ? "blue" : ""),
                 layer(vector, "compress") != null,
                 encrypt == null ? 1 : encrypt.get("version").asInt());
     }
 
-    private static Sealer sealer(JsonNode vector) {
+    private static Encryptor sealer(JsonNode vector) {
         JsonNode encrypt = layer(vector, "encrypt");
-        if (encrypt == null) return new Sealer(new Keyring(List.of()), RandomGenerator.of("L64X128MixRandom"));
+        if (encrypt == null) return new Encryptor(new Keyring(List.of()), RandomGenerator.of("L64X128MixRandom"));
         byte[] nonce = HexFormat.of().parseHex(encrypt.get("nonce").asString());
         RandomGenerator knownNonce = new RandomGenerator() {
             @Override
@@ -97,7 +97,7 @@ class VectorsTest {
             }
         };
         Keyring ring = new Keyring(List.of(Bytes.hex(encrypt.get("key_hex").asString())));
-        return new Sealer(ring, knownNonce);
+        return new Encryptor(ring, knownNonce);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -107,7 +107,7 @@ class VectorsTest {
         JsonNode vector = json(name + ".json");
         PacketCodec codec = new PacketCodec(wire(vector, name), sealer(vector));
         List<Message> messages = new ArrayList<>();
-        codec.open(ByteBuffer.wrap(bytes), messages);
+        codec.decode(ByteBuffer.wrap(bytes), messages);
         JsonNode expected = vector.get("message");
         boolean compound = expected.get("type").asString().equals("compound");
         List<JsonNode> parts = compound ? expected.get("parts").valueStream().toList() : List.of(expected);
@@ -115,23 +115,23 @@ class VectorsTest {
         for (int i = 0; i < parts.size(); i++)
             assertThat(VectorTrees.normal(VectorTrees.of(messages.get(i)))).isEqualTo(VectorTrees.normal(parts.get(i)));
 
-        Dialect dialect = name.contains("newcodec") ? Dialect.GOSSIP_SIGNED : Dialect.GOSSIP;
+        Encoding dialect = name.contains("newcodec") ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
         List<Bytes> written = new ArrayList<>();
         for (Message message : messages) written.add(again(message, dialect));
         MsgPackWriter whole = new MsgPackWriter(dialect);
         if (compound) PacketCodec.compound(written, whole);
         else whole.raw(written.get(0));
         ByteBuffer out = ByteBuffer.allocate(2048);
-        codec.seal(whole.view(), layer(vector, "crc32") != null, out);
+        codec.encode(whole.view(), layer(vector, "crc32") != null, out);
         assertThat(Bytes.of(out.flip())).isEqualTo(Bytes.of(bytes));
     }
 
     /** Encodes from the decoded values, Serf's message inside included. */
-    private static Bytes again(Message message, Dialect dialect) {
+    private static Bytes again(Message message, Encoding dialect) {
         MsgPackWriter to = new MsgPackWriter(dialect);
         if (message instanceof Message.User(Bytes payload) && payload.at(0) < SerfMessage.TYPES.size()) {
             to.octet(Message.USER);
-            to.raw(SerfMessage.decode(payload).encoded(dialect));
+            to.raw(SerfMessage.decode(payload).encode(dialect));
         } else Message.write(message, to);
         return to.toBytes();
     }
@@ -156,25 +156,25 @@ class VectorsTest {
 
         // Signed lengths of these two come from the newer codec; the README mentions only the first.
         boolean newCodec = name.contains("newcodec") || name.equals("tcp-pushpull-enc1-request");
-        Dialect dialect = newCodec ? Dialect.GOSSIP_SIGNED : Dialect.GOSSIP;
+        Encoding dialect = newCodec ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
         if (message instanceof PushPull pushPull) {
             MsgPackWriter to = new MsgPackWriter(dialect);
             again(pushPull, dialect).write(to);
-            assertThat(codec.seal(to, initiator).toHex())
+            assertThat(codec.encode(to, initiator).toHex())
                     .isEqualTo(Bytes.of(bytes).toHex());
             return;
         }
         // The reference compresses a message even if it gets longer; our streams do not. CompressedErrorTest covers
         // that vector.
         if (name.equals("tcp-err-enc1")) return;
-        assertThat(codec.seal(message, initiator).toHex())
+        assertThat(codec.encode(message, initiator).toHex())
                 .isEqualTo(Bytes.of(bytes).toHex());
     }
 
-    private static PushPull again(PushPull pushPull, Dialect dialect) {
+    private static PushPull again(PushPull pushPull, Encoding dialect) {
         Bytes state = pushPull.userState();
-        if (SerfMessage.is(PushPullState.class, state))
-            state = SerfMessage.decode(state).encoded(dialect);
+        if (SerfMessage.hasType(PushPullState.class, state))
+            state = SerfMessage.decode(state).encode(dialect);
         return new PushPull(pushPull.join(), pushPull.nodes(), state);
     }
 

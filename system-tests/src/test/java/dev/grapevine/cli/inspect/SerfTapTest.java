@@ -6,9 +6,9 @@ import dev.grapevine.agent.http.View;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
-import dev.grapevine.serf.memberlist.Sealer;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 /** Opinions that real agents have only for a moment, from ports that always give the same answer. */
 @Timeout(60)
 class SerfTapTest {
-    private final Wire wire = new Wire(Bytes.EMPTY, false, 1);
+    private final WireSettings wire = new WireSettings(Bytes.EMPTY, false, 1);
     private final Keyring keys = new Keyring(List.of(Bytes.of(new byte[16])));
 
     @Test
@@ -63,8 +63,8 @@ class SerfTapTest {
     }
 
     private void answer(ServerSocket port, List<NodeState> members) {
-        Bytes state = new StreamCodec(wire, new Sealer(keys, new SecureRandom()))
-                .seal(new PushPull(false, members, Bytes.EMPTY), false);
+        Bytes state = new StreamCodec(wire, new Encryptor(keys, new SecureRandom()))
+                .encode(new PushPull(false, members, Bytes.EMPTY), false);
         Thread.ofPlatform().daemon().start(() -> {
             while (!port.isClosed())
                 try (Socket asker = port.accept()) {

@@ -3,9 +3,9 @@ package dev.grapevine.serf.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
@@ -52,10 +52,10 @@ class QueryEndTest {
         try (Socket socket = server.accept()) {
             RpcInput in = new RpcInput(socket.getInputStream(), 1 << 16);
             for (boolean asked = false; !asked; ) {
-                RpcFrames.Request header = in.next(reader -> Records.read(RpcFrames.Request.class, reader));
-                RpcCommand command = RpcCommand.named(header.command());
+                RpcFrames.Request header = in.next(reader -> RecordCodec.read(RpcFrames.Request.class, reader));
+                RpcCommand command = RpcCommand.fromWireName(header.command());
                 if (command == null) throw new IOException("unknown: " + header.command());
-                in.next(command::request);
+                in.next(command::readRequest);
                 RpcBody body = command == RpcCommand.MEMBERS ? new RpcBody.Members(List.of(ALPHA)) : null;
                 send(socket, header.seq(), body);
                 asked = command == RpcCommand.QUERY;
@@ -70,7 +70,7 @@ class QueryEndTest {
     }
 
     private static void send(Socket socket, long seq, @Nullable RpcBody body) throws IOException {
-        MsgPackWriter out = new MsgPackWriter(Dialect.MODERN);
+        MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
         RpcFrames.write("", seq, body, out);
         socket.getOutputStream().write(out.toBytes().array());
     }

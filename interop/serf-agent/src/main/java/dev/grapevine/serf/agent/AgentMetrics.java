@@ -68,7 +68,7 @@ final class AgentMetrics implements AutoCloseable {
             return;
         }
         TRAFFIC.forEach((ours, theirs) -> {
-            long now = stats.counters().getOrDefault(ours, 0L);
+            long now = stats.metrics().getOrDefault(ours, 0L);
             Long before = last.put(ours, now);
             long grown = now - (before == null ? 0 : before);
             if (grown > 0) add(theirs, grown, StatsSink.Type.COUNTER);
@@ -95,8 +95,8 @@ final class AgentMetrics implements AutoCloseable {
     void onEvent(SerfEvent event) {
         switch (event) {
             case SerfEvent.MembersChanged changed
-            when changed.change() != SerfEvent.Change.REAP -> {
-                String what = changed.change().word().substring("member-".length());
+            when changed.change() != SerfEvent.MemberEventType.REAP -> {
+                String what = changed.change().wireName().substring("member-".length());
                 add(
                         "serf.member." + (what.equals("leave") ? "left" : what),
                         changed.members().size(),

@@ -179,7 +179,7 @@ final class AgentStart {
                 .name(config.text("node_name"))
                 .bind(prepared.bind())
                 .tags(tags)
-                .complaints(text -> log.warn("serf: " + text))
+                .onWarning(text -> log.warn("serf: " + text))
                 .listener(event -> SerfAgent.onEvent(event, log, handlers))
                 .settings(settings -> more(settings, prepared.timings()));
         if (prepared.advertise() != null) builder.advertise(prepared.advertise());
@@ -225,14 +225,14 @@ final class AgentStart {
                 .protocol((int) config.number("protocol"))
                 .compression(config.compression())
                 .coordinates(!config.isOn("disable_coordinates"))
-                .tellDetails(log.shows(LogLevel.DEBUG))
+                .debugLogging(log.shows(LogLevel.DEBUG))
                 .resolveConflicts(!config.isOn("disable_name_resolution"))
                 .sizeLimits((int) config.number("user_event_size_limit"), (int) config.number("query_size_limit"), (int)
                         config.number("query_response_size_limit"))
                 .broadcastTimeoutNanos(config.number("broadcast_timeout"))
                 .coalesce(3 * SECOND, SECOND);
         if (config.number("reconnect_interval") > 0) settings.reconnectNanos(config.number("reconnect_interval"));
-        settings.forgetAfterNanos(config.number("reconnect_timeout"), config.number("tombstone_timeout"));
+        settings.reapAfterNanos(config.number("reconnect_timeout"), config.number("tombstone_timeout"));
         // An isolated node keeps trying the members that it was configured to join.
         List<String> targets = config.texts("start_join");
         targets.addAll(config.texts("retry_join"));

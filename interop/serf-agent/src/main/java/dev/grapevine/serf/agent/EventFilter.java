@@ -33,7 +33,7 @@ record EventFilter(String event, String name) {
     boolean passes(SerfEvent candidate) {
         return switch (candidate) {
             case SerfEvent.MembersChanged changed ->
-                event.equals("*") || event.equals(changed.change().word());
+                event.equals("*") || event.equals(changed.change().wireName());
             case SerfEvent.UserEventReceived user -> named("user", user.name());
             case SerfEvent.QueryReceived query -> named("query", query.name());
             default -> false;

@@ -1,7 +1,7 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class MonitorCommand {
                 if (call.json()) call.ui().output(GoJson.line(Map.of("Log", line.log())));
                 else call.ui().info(line.log());
             } else if (reply.body() instanceof Record event) {
-                Map<String, @Nullable Object> fields = Records.pairs(event);
+                Map<String, @Nullable Object> fields = RecordCodec.toMap(event);
                 if (call.json()) {
                     call.ui().output(GoJson.line(printable(fields)));
                 } else {
@@ -95,7 +95,7 @@ final class MonitorCommand {
     private static @Nullable Object printable(@Nullable Object value) {
         return switch (value) {
             case null -> null;
-            case Bytes bytes -> bytes.text();
+            case Bytes bytes -> bytes.asString();
             case List<?> list -> list.stream().map(MonitorCommand::printable).toList();
             case Map<?, ?> map -> {
                 Map<String, @Nullable Object> copy = new LinkedHashMap<>();

@@ -60,7 +60,7 @@ final class QueryCommand {
                 acks.add(record.from());
                 if (!json) ui.info("Ack from '" + record.from() + "'");
             } else {
-                String text = record.payload() == null ? "" : record.payload().text();
+                String text = record.payload() == null ? "" : record.payload().asString();
                 answers.add(text);
                 responses.put(record.from(), text);
                 if (!json) ui.info("Response from '" + record.from() + "': " + withoutLineEnd(text));

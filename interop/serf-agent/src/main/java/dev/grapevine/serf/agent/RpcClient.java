@@ -1,10 +1,10 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
@@ -40,7 +40,7 @@ final class RpcClient implements AutoCloseable {
     private final RpcInput in;
     private final Map<Long, RpcCommand> asked = new LinkedHashMap<>();
     private final Set<Long> streams = new LinkedHashSet<>(); // requests that were accepted: records follow
-    private final MsgPackWriter out = new MsgPackWriter(Dialect.MODERN);
+    private final MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
     private long lastSeq;
 
     private RpcClient(Socket socket) throws IOException {
@@ -112,7 +112,7 @@ final class RpcClient implements AutoCloseable {
         while (true) {
             Reply reply = next();
             if (reply.seq() != seq || !(reply.body() instanceof RpcBody.QueryRecord record)) continue;
-            if (record.ends()) return;
+            if (record.isLast()) return;
             each.accept(record);
         }
     }
@@ -142,19 +142,19 @@ final class RpcClient implements AutoCloseable {
     }
 
     private Reply read(MsgPackReader reader) {
-        RpcFrames.Response header = Records.read(RpcFrames.Response.class, reader);
+        RpcFrames.Response header = RecordCodec.read(RpcFrames.Response.class, reader);
         synchronized (out) {
             RpcCommand command = asked.get(header.seq());
             if (command == null) throw new MalformedMessageException("an answer to nothing", 0);
             RpcBody body = null;
             if (streams.contains(header.seq())) {
                 body = switch (command) {
-                    case MONITOR -> Records.read(RpcBody.Log.class, reader);
-                    case QUERY -> Records.read(RpcBody.QueryRecord.class, reader);
+                    case MONITOR -> RecordCodec.read(RpcBody.Log.class, reader);
+                    case QUERY -> RecordCodec.read(RpcBody.QueryRecord.class, reader);
                     default -> RpcFrames.event(reader);
                 };
-            } else if (command.answersWithBody()) {
-                if (!header.error().equals(RpcFrames.AUTH_REQUIRED)) body = command.answer(reader);
+            } else if (command.hasResponseBody()) {
+                if (!header.error().equals(RpcFrames.AUTH_REQUIRED)) body = command.readResponse(reader);
             } else if (header.error().isEmpty()) streams.add(header.seq()); // whatever follows are records
             return new Reply(header.seq(), header.error(), body);
         }

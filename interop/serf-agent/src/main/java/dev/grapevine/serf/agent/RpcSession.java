@@ -1,16 +1,16 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.Place;
+import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.Re2;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMember;
 import dev.grapevine.serf.memberlist.Versions;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
@@ -41,7 +41,7 @@ final class RpcSession {
     private final RpcServer server;
     private final SerfAgent agent;
     private final RpcStreams streams;
-    private final MsgPackWriter writer = new MsgPackWriter(Dialect.MODERN);
+    private final MsgPackWriter writer = new MsgPackWriter(Encoding.MODERN);
     private final ReentrantLock sending = new ReentrantLock(); // no monitor: that would pin its carrier on older JDKs
     private volatile boolean shaken;
     private volatile boolean authenticated;
@@ -84,7 +84,7 @@ final class RpcSession {
             RpcInput in = new RpcInput(socket.getInputStream(), MAX_STRANGER_BYTES);
             do {
                 if (isTrusted()) in.allow(MAX_REQUEST_BYTES);
-            } while (serve(in.next(reader -> Records.read(RpcFrames.Request.class, reader)), in));
+            } while (serve(in.next(reader -> RecordCodec.read(RpcFrames.Request.class, reader)), in));
         } catch (EOFException gone) {
             // the client disconnected
         } catch (IOException | MalformedMessageException failed) {
@@ -105,14 +105,14 @@ final class RpcSession {
     /** Handles one request; false if the connection must end. */
     private boolean serve(RpcFrames.Request header, RpcInput in) throws IOException {
         long seq = header.seq();
-        RpcCommand command = RpcCommand.named(header.command());
+        RpcCommand command = RpcCommand.fromWireName(header.command());
         if (command == null || !shaken && command != RpcCommand.HANDSHAKE) {
             String why = !shaken ? "Handshake required" : "command '" + header.command() + "' not recognized";
             send(!shaken ? why : authenticated ? "Unsupported command" : RpcFrames.AUTH_REQUIRED, seq, null);
             agent.log().error("agent.ipc: Failed to evaluate request: " + why);
             return false;
         }
-        RpcRequest request = in.next(command::request);
+        RpcRequest request = in.next(command::readRequest);
         agent.count("agent.ipc.command");
         if (!authenticated && command != RpcCommand.HANDSHAKE && command != RpcCommand.AUTH) {
             agent.log().warn("agent.ipc: Client sending commands before auth");
@@ -210,7 +210,7 @@ final class RpcSession {
             Re2 name = anchored(filter.name());
             return agent.members().stream()
                     .filter(member -> (filter.status().isEmpty()
-                                    || status.find(member.status().word()))
+                                    || status.find(member.status().wireName()))
                             && (filter.name().isEmpty() || name.find(member.name()))
                             && tags.entrySet().stream()
                                     .allMatch(tag ->
@@ -249,10 +249,10 @@ final class RpcSession {
 
     private RpcBody coordinate(String name) {
         Coordinate place = agent.node()
-                .command(new SerfCommand.GetCoordinate(name), SerfCommand.Located.class)
+                .command(new SerfCommand.GetCoordinate(name), SerfCommand.CoordinateResult.class)
                 .join()
                 .coordinate();
-        return place == null ? Records.empty(RpcBody.Coordinate.class) : new RpcBody.Coordinate(Place.of(place), true);
+        return place == null ? RecordCodec.empty(RpcBody.Coordinate.class) : new RpcBody.Coordinate(WireCoordinate.of(place), true);
     }
 
     /** Members as the RPC shows them. */
@@ -267,7 +267,7 @@ final class RpcSession {
                 member.address().ip(),
                 member.address().port(),
                 member.tags(),
-                member.status().word(),
+                member.status().wireName(),
                 v.protocolMin(),
                 v.protocolMax(),
                 v.protocolCur(),

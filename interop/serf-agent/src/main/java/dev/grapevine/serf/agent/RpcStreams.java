@@ -2,7 +2,7 @@ package dev.grapevine.serf.agent;
 
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfEvent;
-import dev.grapevine.serf.SerfEvent.Changed;
+import dev.grapevine.serf.SerfEvent.MemberChange;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.node.SerfQuery;
 import dev.grapevine.serf.rpc.RpcBody;
@@ -89,9 +89,9 @@ final class RpcStreams {
         return switch (event) {
             case SerfEvent.MembersChanged changed ->
                 new RpcBody.MemberEvent(
-                        changed.change().word(),
+                        changed.change().wireName(),
                         RpcSession.rpcMembers(
-                                changed.members().stream().map(Changed::member).toList()));
+                                changed.members().stream().map(MemberChange::member).toList()));
             case SerfEvent.UserEventReceived user ->
                 new RpcBody.UserEvent(user.lTime(), user.name(), user.payload(), user.coalesce());
             case SerfEvent.QueryReceived query ->
@@ -102,7 +102,7 @@ final class RpcStreams {
 
     private long register(SerfEvent.QueryReceived query) {
         long id = lastQueryId.incrementAndGet();
-        long leftNanos = agent.node().untilNanos(query.deadlineNanos()).toNanos();
+        long leftNanos = agent.node().timeUntil(query.deadlineNanos()).toNanos();
         if (leftNanos <= 0 || pending.size() >= MAX_PENDING) return id;
         pending.put(id, query);
         timer.schedule(() -> pending.remove(id), leftNanos, TimeUnit.NANOSECONDS);

@@ -147,7 +147,7 @@ final class ScriptRunner implements AutoCloseable {
         return switch (event) {
             case SerfEvent.MembersChanged changed -> {
                 StringBuilder lines = new StringBuilder();
-                for (SerfEvent.Changed each : changed.members()) {
+                for (SerfEvent.MemberChange each : changed.members()) {
                     SerfMember member = each.member();
                     List<String> tags = new ArrayList<>();
                     member.tags().forEach((key, value) -> tags.add(key + "=" + value));
@@ -188,7 +188,7 @@ final class ScriptRunner implements AutoCloseable {
     /** The event's type as handlers see it. */
     static String word(SerfEvent event) {
         return switch (event) {
-            case SerfEvent.MembersChanged changed -> changed.change().word();
+            case SerfEvent.MembersChanged changed -> changed.change().wireName();
             case SerfEvent.UserEventReceived ignored -> "user";
             case SerfEvent.QueryReceived ignored -> "query";
             default -> "";

@@ -63,7 +63,7 @@ final class SerfAgent implements AutoCloseable {
     /** Logs an event of the node, and passes member events, user events and queries to the handlers. */
     static void onEvent(SerfEvent event, AgentLog log, List<Consumer<SerfEvent>> handlers) {
         switch (event) {
-            case SerfEvent.Notice(SerfEvent.Severity severity, String source, String text) ->
+            case SerfEvent.LogMessage(SerfEvent.LogLevel severity, String source, String text) ->
                 log.log(
                         switch (severity) {
                             case DEBUG -> LogLevel.DEBUG;
@@ -73,7 +73,7 @@ final class SerfAgent implements AutoCloseable {
                         },
                         source + ": " + oneLine(text));
             case SerfEvent.MembersChanged changed ->
-                received(changed, changed.change().word(), log, handlers);
+                received(changed, changed.change().wireName(), log, handlers);
             case SerfEvent.UserEventReceived user -> received(user, "user-event: " + user.name(), log, handlers);
             case SerfEvent.QueryReceived query -> received(query, "query: " + query.name(), log, handlers);
             case SerfEvent.WaitingForName(var holder, String waitingFor) ->
@@ -156,7 +156,7 @@ final class SerfAgent implements AutoCloseable {
     }
 
     private static String quoted(@Nullable Bytes payload) {
-        return GoFlags.quoted(payload == null ? "" : payload.text());
+        return GoFlags.quoted(payload == null ? "" : payload.asString());
     }
 
     CompletableFuture<Void> respond(SerfEvent.QueryReceived query, @Nullable Bytes payload) {

@@ -5,14 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The keys a node accepts. The first is the primary: it alone encrypts. Source: hashicorp/memberlist, keyring.go. */
+/**
+ * The keys that a node can decrypt with. The first is the primary key, which is used for encryption. Source:
+ * hashicorp/memberlist, keyring.go.
+ */
 public final class Keyring {
     private final List<Bytes> keys = new ArrayList<>();
 
     /**
-     * A ring; an empty one means no encryption.
+     * Creates a keyring. An empty one disables encryption.
      *
-     * @throws IllegalArgumentException if a key has not 16, 24 or 32 bytes
+     * @throws IllegalArgumentException if a key is not 16, 24 or 32 bytes long
      */
     public Keyring(List<Bytes> keys) {
         for (Bytes key : keys) {
@@ -25,7 +28,7 @@ public final class Keyring {
         return keys.isEmpty();
     }
 
-    /** All keys, primary first; a copy. */
+    /** Returns a copy of the keys, primary first. */
     public List<Bytes> keys() {
         return List.copyOf(keys);
     }
@@ -38,21 +41,21 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** Adds a key at the end; a present one stays where it is. Returns an error, or null. */
+    /** Appends a key unless it is already installed. Returns an error or null. */
     public @Nullable String add(Bytes key) {
         if (key.size() != 16 && key.size() != 24 && key.size() != 32) return "key size must be 16, 24 or 32 bytes";
         if (!keys.contains(key)) keys.add(key);
         return null;
     }
 
-    /** Makes a key of the ring the primary. Returns an error, or null. */
+    /** Makes an installed key the primary key. Returns an error or null. */
     public @Nullable String use(Bytes key) {
         if (!keys.remove(key)) return "Requested key is not in the keyring";
         keys.add(0, key);
         return null;
     }
 
-    /** Removes a key; an absent one is no error. Returns an error, or null. */
+    /** Removes a key if it is installed. Returns an error or null. */
     public @Nullable String remove(Bytes key) {
         if (!keys.isEmpty() && keys.get(0).equals(key)) return "Removing the primary key is not allowed";
         keys.remove(key);

@@ -4,19 +4,19 @@ import dev.grapevine.serf.msgpack.MalformedMessageException;
 import java.util.Arrays;
 
 /**
- * The LZW of GIF: least significant bit first, literals of 8 bits, codes of 9 to 12 bits. Writes the same bytes as Go's
- * compress/lzw, which peers use. One object compresses one thing at a time.
+ * LZW as used in GIF: least significant bit first, 8-bit literals, codes of 9 to 12 bits. The output is identical to
+ * that of Go's compress/lzw, which peers use. An instance runs one compression at a time.
  */
 public final class Lzw {
     private static final int CLEAR = 256;
     private static final int END = 257;
     private static final int MAX_WIDTH = 12;
     private static final int LAST_CODE = (1 << MAX_WIDTH) - 1;
-    private static final int MAX_SLOT_BITS = 14; // four times the codes: probes stay short
+    private static final int MAX_SLOT_BITS = 14; // load factor 1/4 keeps probe sequences short
     private static final int NO_CODE = -1;
 
-    private int[] table = {}; // key << 12 | code, 0 when free: no entry has code 0
-    private int slotBits; // how much of it is in use: a packet of a few hundred bytes need not empty all of it
+    private int[] table = {}; // key << 12 | code; 0 marks a free slot
+    private int slotBits; // log2 of the slots in use, so that a small packet need not clear the whole table
     private byte[] out = new byte[512];
     private int size;
     private long bits;
@@ -25,16 +25,16 @@ public final class Lzw {
     private int next;
     private int limit;
     private byte[] in = {};
-    private int at;
+    private int position;
     private int end;
-    private int current; // the code of what was read and not written yet
+    private int current; // code of the input that has been read but not yet emitted
 
     public Lzw() {}
 
     public byte[] compress(byte[] in, int from, int count) {
         begin(in, from, count);
-        while (goOn(count)) continue;
-        return packed();
+        while (advance(count)) continue;
+        return finish();
     }
 
     void begin(byte[] bytes, int from, int count) {
@@ -46,15 +46,15 @@ public final class Lzw {
         reset();
         emit(CLEAR);
         in = bytes;
-        at = from;
+        position = from;
         end = from + count;
-        current = count == 0 ? NO_CODE : in[at++] & 0xFF;
+        current = count == 0 ? NO_CODE : in[position++] & 0xFF;
     }
 
-    /** Compresses up to {@code most} bytes more; false once there are none. */
-    boolean goOn(int most) {
-        for (int stop = (int) Math.min(end, (long) at + most); at < stop; at++) {
-            int literal = in[at] & 0xFF;
+    /** Compresses up to {@code maxStepBytes} more bytes and returns whether input remains. */
+    boolean advance(int maxStepBytes) {
+        for (int stop = (int) Math.min(end, (long) position + maxStepBytes); position < stop; position++) {
+            int literal = in[position] & 0xFF;
             int key = current << 8 | literal;
             int slot = slot(key);
             if (table[slot] != 0) {
@@ -63,15 +63,15 @@ public final class Lzw {
             }
             emit(current);
             current = literal;
-            if (step()) table[slot] = key << MAX_WIDTH | next;
+            if (nextCode()) table[slot] = key << MAX_WIDTH | next;
         }
-        return at < end;
+        return position < end;
     }
 
-    byte[] packed() {
+    byte[] finish() {
         if (current != NO_CODE) {
             emit(current);
-            step();
+            nextCode();
         }
         emit(END);
         while (bitCount > 0) flushByte();
@@ -85,8 +85,8 @@ public final class Lzw {
         limit = 512;
     }
 
-    /** Moves on to the next code; false if the dictionary was full and has been emptied. */
-    private boolean step() {
+    /** Advances to the next code. Returns false if the dictionary was full and has been reset. */
+    private boolean nextCode() {
         next++;
         if (next == limit) {
             width++;
@@ -118,26 +118,25 @@ public final class Lzw {
     }
 
     /**
-     * Reverses {@link #compress}. The input may be hostile.
+     * Reverses {@link #compress}. The input is untrusted.
      *
-     * @param maxBytes the largest allowed result
-     * @throws MalformedMessageException if the codes are invalid, end too early, or expand to more than
-     *     {@code maxBytes}
+     * @param maxBytes the maximum size of the output
+     * @throws MalformedMessageException if the codes are invalid, truncated, or expand beyond {@code maxBytes}
      */
     public static byte[] decompress(byte[] in, int from, int count, int maxBytes) {
-        Unpacking unpacking = new Unpacking(in, from, count, maxBytes);
-        while (unpacking.goOn(maxBytes)) continue;
-        return unpacking.unpacked();
+        Decompressor decompressor = new Decompressor(in, from, count, maxBytes);
+        while (decompressor.advance(maxBytes)) continue;
+        return decompressor.result();
     }
 
-    /** One decompression, done in steps. */
-    static final class Unpacking {
+    /** An incremental decompression. */
+    static final class Decompressor {
         private final byte[] in;
         private final int from;
         private final int end;
         private final int maxBytes;
-        // Entry e is the word before it plus one byte. Both stand in the output already, so a start and a length
-        // describe it.
+        // A dictionary entry is the previous sequence plus one byte. Both are already in the output, so an offset and a
+        // length describe it.
         private final int[] start;
         private final int[] length;
         private byte[] out;
@@ -146,44 +145,44 @@ public final class Lzw {
         private int hi = END;
         private int lastStart = NO_CODE;
         private int lastLength;
-        private int at;
+        private int position;
         private int bits;
         private int bitCount;
 
-        Unpacking(byte[] in, int from, int count, int maxBytes) {
+        Decompressor(byte[] in, int from, int count, int maxBytes) {
             this.in = in;
             this.from = from;
-            this.at = from;
+            this.position = from;
             this.end = from + count;
             this.maxBytes = maxBytes;
-            int codes = (int) Math.min(LAST_CODE + 1, END + 2 + count * 8L / 9); // so many bytes define no more codes
+            int codes = (int) Math.min(LAST_CODE + 1, END + 2 + count * 8L / 9); // upper bound for this input size
             this.start = new int[codes];
             this.length = new int[codes];
             this.out = new byte[Math.max(16, (int) Math.min(maxBytes, count * 3L))];
         }
 
-        byte[] unpacked() {
+        byte[] result() {
             return Arrays.copyOf(out, size);
         }
 
-        /** Goes on for about {@code most} bytes of the result; false at its end. */
-        boolean goOn(int most) {
-            for (long stop = (long) size + most; size <= stop; ) {
-                int code = code();
+        /** Produces about {@code maxStepBytes} more bytes and returns whether input remains. */
+        boolean advance(int maxStepBytes) {
+            for (long stop = (long) size + maxStepBytes; size <= stop; ) {
+                int code = readCode();
                 if (code == END) return false;
                 if (code == CLEAR) {
                     width = 9;
                     hi = END;
                     lastStart = NO_CODE;
-                } else word(code);
+                } else expand(code);
             }
             return true;
         }
 
-        private int code() {
+        private int readCode() {
             while (bitCount < width) {
-                if (at == end) throw new MalformedMessageException("LZW data ends without an end code", end - from);
-                bits |= (in[at++] & 0xFF) << bitCount;
+                if (position == end) throw new MalformedMessageException("LZW data ends without an end code", end - from);
+                bits |= (in[position++] & 0xFF) << bitCount;
                 bitCount += 8;
             }
             int code = bits & (1 << width) - 1;
@@ -192,25 +191,25 @@ public final class Lzw {
             return code;
         }
 
-        private void word(int code) {
-            if (code > hi) throw new MalformedMessageException("LZW code " + code + " above " + hi, at - from);
-            boolean fresh = code == hi && lastStart != NO_CODE;
-            int wordStart = fresh ? lastStart : start[code];
-            int wordLength = code < CLEAR ? 1 : fresh ? lastLength + 1 : length[code];
-            if (wordLength > maxBytes - size)
-                throw new MalformedMessageException("LZW output above " + maxBytes + " bytes", at - from);
-            if (wordLength > out.length - size)
-                out = Arrays.copyOf(out, (int) Math.min(maxBytes, Math.max(size + (long) wordLength, 2L * out.length)));
-            int here = size;
+        private void expand(int code) {
+            if (code > hi) throw new MalformedMessageException("LZW code " + code + " above " + hi, position - from);
+            boolean selfReferential = code == hi && lastStart != NO_CODE;
+            int sequenceStart = selfReferential ? lastStart : start[code];
+            int sequenceLength = code < CLEAR ? 1 : selfReferential ? lastLength + 1 : length[code];
+            if (sequenceLength > maxBytes - size)
+                throw new MalformedMessageException("LZW output above " + maxBytes + " bytes", position - from);
+            if (sequenceLength > out.length - size)
+                out = Arrays.copyOf(out, (int) Math.min(maxBytes, Math.max(size + (long) sequenceLength, 2L * out.length)));
+            int outputStart = size;
             if (code < CLEAR) out[size++] = (byte) code;
-            // Byte by byte: a fresh word ends with its own first byte.
-            else for (int i = 0; i < wordLength; i++) out[size++] = out[wordStart + i];
+            // Copy byte by byte: the source may overlap the destination.
+            else for (int i = 0; i < sequenceLength; i++) out[size++] = out[sequenceStart + i];
             if (lastStart != NO_CODE) {
                 start[hi] = lastStart;
                 length[hi] = lastLength + 1;
             }
-            lastStart = here;
-            lastLength = wordLength;
+            lastStart = outputStart;
+            lastLength = sequenceLength;
             if (++hi < 1 << width) return;
             if (width < MAX_WIDTH) width++;
             else {

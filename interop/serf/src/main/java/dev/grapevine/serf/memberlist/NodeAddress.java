@@ -5,31 +5,34 @@ import dev.grapevine.serf.msgpack.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's address exactly as it was announced. Peers compare addresses byte for byte, so an IPv4 address announced as
- * sixteen IPv4-mapped bytes must be repeated in that form; {@link #address()} treats both forms as equal.
+ * A node's address exactly as advertised. Peers compare addresses byte for byte, so an IPv4 address advertised in the
+ * 16-byte IPv4-mapped form must be repeated in that form; {@link #address()} treats both forms as equal.
  *
- * @param address where the node listens
- * @param ipLength bytes of the IP address on the wire: {@code 4} or {@code 16}
+ * @param address the node's socket address
+ * @param ipLength the length of the IP address on the wire: {@code 4} or {@code 16}
  */
 public record NodeAddress(Address address, int ipLength) {
-    /** Checks the form. */
+    /** Validates the length. */
     public NodeAddress {
         if (ipLength != 16 && (ipLength != 4 || address.v6()))
-            throw new IllegalArgumentException(address + " does not fit " + ipLength + " bytes");
+            throw new IllegalArgumentException("invalid ipLength for " + address + ": " + ipLength);
     }
 
-    /** The usual form: four bytes for IPv4, sixteen for IPv6. */
+    /** Returns the usual form: 4 bytes for IPv4, 16 for IPv6. */
     public static NodeAddress of(Address address) {
         return new NodeAddress(address, address.v6() ? 16 : 4);
     }
 
-    /** From the wire; null when {@code ip} is null or has neither 4 nor 16 bytes, or {@code port} is no port. */
+    /**
+     * Decodes an address. Returns null if {@code ip} is null or not 4 or 16 bytes long, or {@code port} is out of
+     * range.
+     */
     public static @Nullable NodeAddress of(@Nullable Bytes ip, int port) {
         if (ip == null || (ip.size() != 4 && ip.size() != 16) || port < 0 || port > 0xFFFF) return null;
         return new NodeAddress(Address.of(ip.array(), port), ip.size());
     }
 
-    /** The IP address as announced, 4 or 16 bytes. */
+    /** Returns the IP address as advertised, 4 or 16 bytes. */
     public Bytes ip() {
         byte[] ip = address.ip();
         if (ip.length == ipLength) return Bytes.of(ip);
@@ -44,7 +47,7 @@ public record NodeAddress(Address address, int ipLength) {
         return address.port();
     }
 
-    /** {@code 127.0.0.1:7946} or {@code [::1]:7946}. */
+    /** Returns {@code 127.0.0.1:7946} or {@code [::1]:7946}. */
     @Override
     public String toString() {
         return address.toString();

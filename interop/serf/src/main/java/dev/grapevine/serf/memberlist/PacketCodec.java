@@ -1,73 +1,76 @@
 package dev.grapevine.serf.memberlist;
 
+import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes datagrams. The layers are {@code [label] [encrypt] [crc] [compress] message}, where the message
+ * Encodes and decodes UDP packets. The layers are {@code [label] [encrypt] [crc] [compress] message}, where the message
  * may be a compound. Source: hashicorp/memberlist, net.go, rawSendMsgPacket and ingestPacket.
  */
 public final class PacketCodec {
-    /** Limit for the parts of one compound. */
+    /** The maximum number of parts in a compound message. */
     public static final int MAX_PARTS = 255;
 
-    /** Limit for a decompressed datagram: no honest sender compresses more than fits a datagram. */
-    static final int MAX_UNPACKED_BYTES = 256 * 1024;
+    /**
+     * Limit on the decompressed size of a packet. A legitimate sender never compresses more than one packet's worth.
+     */
+    static final int MAX_DECOMPRESSED_BYTES = 256 * 1024;
 
     private static final int MAX_NESTING = 4;
 
-    /** Compression does not shorten a message as short as a probe or its answer. */
+    /** Messages as short as a ping or an ack do not compress. */
     private static final int MIN_COMPRESSIBLE_BYTES = 64;
 
-    private record Compressed(int algo, @Nullable Bytes buf) {}
+    private record Compressed(@Unsigned(8) int algo, @Nullable Bytes buf) {}
 
-    private final Wire wire;
-    private final Sealer sealer;
+    private final WireSettings wire;
+    private final Encryptor encryptor;
     private final byte[] label;
     private final Lzw lzw = new Lzw();
     private final CRC32 crc32 = new CRC32();
-    private final MsgPackWriter scratch = new MsgPackWriter(Dialect.GOSSIP);
-    private long partsRefused;
+    private final MsgPackWriter scratch = new MsgPackWriter(Encoding.GOSSIP);
+    private long partsRejected;
 
-    /** A codec. The sealer's keyring may change later. */
-    public PacketCodec(Wire wire, Sealer sealer) {
+    /** Creates a codec. The encryptor's keyring may change later. */
+    public PacketCodec(WireSettings wire, Encryptor encryptor) {
         this.wire = wire;
-        this.sealer = sealer;
+        this.encryptor = encryptor;
         this.label = wire.label().array();
     }
 
-    /** Bytes to keep free for label and encryption. */
+    /** Returns the bytes to reserve for the label and encryption. */
     public int overheadBytes() {
         return wire.overheadBytes(encrypts());
     }
 
-    /** How many parts of compounds were dropped while the rest of their packet was used. */
-    public long partsRefused() {
-        return partsRefused;
+    /** Returns the number of compound parts dropped from otherwise valid packets. */
+    public long partsRejected() {
+        return partsRejected;
     }
 
     private boolean encrypts() {
-        return !sealer.keyring().isEmpty();
+        return !encryptor.keyring().isEmpty();
     }
 
     /**
-     * Encodes one message.
+     * Encodes one message as a packet.
      *
-     * @param message with its type byte, as {@link Message#write} or {@link #compound} leave it
-     * @param crc whether to add the checksum, which peers of protocol 5 and up understand
+     * @param message the output of {@link Message#write} or {@link #compound}
+     * @param crc whether to add a checksum, which requires protocol 5 or later at the peer
      * @param out receives the packet
      */
-    public void seal(ByteBuffer message, boolean crc, ByteBuffer out) {
-        ByteBuffer plain = wire.compression() ? compressed(message) : message;
-        if (crc) plain = checked(plain);
+    public void encode(ByteBuffer message, boolean crc, ByteBuffer out) {
+        ByteBuffer plain = wire.compression() ? compress(message) : message;
+        if (crc) plain = withChecksum(plain);
         if (label.length > 0)
             out.put((byte) Message.HAS_LABEL).put((byte) label.length).put(label);
         if (!encrypts()) {
@@ -76,23 +79,23 @@ public final class PacketCodec {
         }
         byte[] copy = new byte[plain.remaining()];
         plain.get(copy);
-        out.put(sealer.seal(wire.encryptionVersion(), copy, label));
+        out.put(encryptor.encrypt(wire.encryptionVersion(), copy, label));
     }
 
-    /** The compressed message if it is shorter, else {@code message}. */
-    private ByteBuffer compressed(ByteBuffer message) {
+    /** Returns the compressed message if that is shorter, otherwise {@code message}. */
+    private ByteBuffer compress(ByteBuffer message) {
         if (message.remaining() < MIN_COMPRESSIBLE_BYTES) return message;
-        byte[] packed = lzw.compress(message.array(), message.arrayOffset() + message.position(), message.remaining());
+        byte[] compressed = lzw.compress(message.array(), message.arrayOffset() + message.position(), message.remaining());
         scratch.clear();
-        writeCompressed(scratch, packed);
+        writeCompressed(scratch, compressed);
         return scratch.size() < message.remaining() ? scratch.view() : message;
     }
 
-    static void writeCompressed(MsgPackWriter to, byte[] packed) {
-        Records.write(new Compressed(0, Bytes.of(packed)), to.octet(Message.COMPRESS));
+    static void writeCompressed(MsgPackWriter out, byte[] compressed) {
+        RecordCodec.write(new Compressed(0, Bytes.of(compressed)), out.octet(Message.COMPRESS));
     }
 
-    private ByteBuffer checked(ByteBuffer plain) {
+    private ByteBuffer withChecksum(ByteBuffer plain) {
         crc32.reset();
         crc32.update(plain.duplicate());
         ByteBuffer checked = ByteBuffer.allocate(5 + plain.remaining());
@@ -103,30 +106,30 @@ public final class PacketCodec {
     }
 
     /**
-     * Appends a compound of {@code parts}.
+     * Appends a compound message.
      *
      * @param parts {@code 1..255} messages with their type bytes, each at most 65535 bytes
      */
-    public static void compound(List<Bytes> parts, MsgPackWriter to) {
+    public static void compound(List<Bytes> parts, MsgPackWriter out) {
         if (parts.isEmpty() || parts.size() > MAX_PARTS)
-            throw new IllegalArgumentException(parts.size() + " parts do not fit a compound");
-        to.octet(Message.COMPOUND).octet(parts.size());
-        for (Bytes part : parts) to.octet(part.size() >>> 8).octet(part.size() & 0xFF);
-        for (Bytes part : parts) to.raw(part);
+            throw new IllegalArgumentException("a compound message needs 1..255 parts: " + parts.size());
+        out.octet(Message.COMPOUND).octet(parts.size());
+        for (Bytes part : parts) out.octet(part.size() >>> 8).octet(part.size() & 0xFF);
+        for (Bytes part : parts) out.raw(part);
     }
 
     /**
-     * Decodes a datagram and appends its messages in order. Skips single bad parts of a compound.
+     * Decodes a packet and appends its messages in order. Malformed parts of a compound message are skipped.
      *
-     * @throws MalformedMessageException if nothing in the datagram can be used
+     * @throws MalformedMessageException if the packet as a whole is invalid
      */
-    public void open(ByteBuffer packet, List<Message> into) {
-        if (!packet.hasRemaining()) throw new MalformedMessageException("an empty packet", 0);
+    public void decode(ByteBuffer packet, List<Message> into) {
+        if (!packet.hasRemaining()) throw new MalformedMessageException("empty packet", 0);
         byte[] bytes = new byte[packet.remaining()];
         packet.get(packet.position(), bytes);
-        int from = withoutLabel(bytes);
+        int from = skipLabel(bytes);
         if (encrypts()) {
-            bytes = sealer.open(bytes, from, bytes.length - from, label);
+            bytes = encryptor.decrypt(bytes, from, bytes.length - from, label);
             from = 0;
         }
         if (bytes.length - from >= 5 && bytes[from] == Message.HAS_CRC) {
@@ -136,19 +139,19 @@ public final class PacketCodec {
             if ((int) crc32.getValue() != expected) throw new MalformedMessageException("bad checksum", from);
             from += 5;
         }
-        dispatch(bytes, from, bytes.length, new int[] {MAX_UNPACKED_BYTES}, 0, into);
+        dispatch(bytes, from, bytes.length, new int[] {MAX_DECOMPRESSED_BYTES}, 0, into);
     }
 
-    /** Checks the label and returns where the rest begins. */
-    private int withoutLabel(byte[] bytes) {
+    /** Verifies the label and returns the offset after it. */
+    private int skipLabel(byte[] bytes) {
         boolean labelled = (bytes[0] & 0xFF) == Message.HAS_LABEL;
         if (!labelled) {
-            if (label.length > 0) throw new MalformedMessageException("no label", 0);
+            if (label.length > 0) throw new MalformedMessageException("missing label", 0);
             return 0;
         }
         int length = bytes.length < 2 ? 0 : bytes[1] & 0xFF;
-        if (length == 0 || bytes.length < 2 + length) throw new MalformedMessageException("a broken label", 1);
-        if (!Bytes.of(bytes, 2, length).equals(wire.label())) throw new MalformedMessageException("another label", 2);
+        if (length == 0 || bytes.length < 2 + length) throw new MalformedMessageException("malformed label", 1);
+        if (!Bytes.of(bytes, 2, length).equals(wire.label())) throw new MalformedMessageException("label mismatch", 2);
         return 2 + length;
     }
 
@@ -157,12 +160,12 @@ public final class PacketCodec {
         if (depth > MAX_NESTING) throw new MalformedMessageException("layers nested too deep", from);
         int type = bytes[from] & 0xFF;
         switch (type) {
-            case Message.COMPOUND -> parts(bytes, from + 1, end, budget, depth, into);
+            case Message.COMPOUND -> decodeCompound(bytes, from + 1, end, budget, depth, into);
             case Message.COMPRESS -> {
-                Lzw.Unpacking unpacking =
-                        unpacking(new MsgPackReader(ByteBuffer.wrap(bytes, from + 1, end - from - 1)), budget[0]);
-                while (unpacking.goOn(budget[0])) continue;
-                byte[] plain = unpacking.unpacked();
+                Lzw.Decompressor decompressor =
+                        decompressor(new MsgPackReader(ByteBuffer.wrap(bytes, from + 1, end - from - 1)), budget[0]);
+                while (decompressor.advance(budget[0])) continue;
+                byte[] plain = decompressor.result();
                 budget[0] -= plain.length;
                 dispatch(plain, 0, plain.length, budget, depth + 1, into);
             }
@@ -173,33 +176,33 @@ public final class PacketCodec {
         }
     }
 
-    /** Begins to decompress the body of a compress message. */
-    static Lzw.Unpacking unpacking(MsgPackReader in, int maxBytes) {
-        Compressed body = Records.read(Compressed.class, in);
+    /** Starts decompressing the body of a compress message. */
+    static Lzw.Decompressor decompressor(MsgPackReader in, int maxBytes) {
+        Compressed body = RecordCodec.read(Compressed.class, in);
         if (body.algo != 0) throw new MalformedMessageException("unknown compression " + body.algo, in.offset());
-        Bytes packed = body.buf;
-        if (packed == null) throw new MalformedMessageException("nothing to decompress", in.offset());
-        byte[] array = packed.array();
-        return new Lzw.Unpacking(array, 0, array.length, maxBytes);
+        Bytes compressed = body.buf;
+        if (compressed == null) throw new MalformedMessageException("nothing to decompress", in.offset());
+        byte[] array = compressed.array();
+        return new Lzw.Decompressor(array, 0, array.length, maxBytes);
     }
 
-    private void parts(byte[] bytes, int from, int end, int[] budget, int depth, List<Message> into) {
+    private void decodeCompound(byte[] bytes, int from, int end, int[] budget, int depth, List<Message> into) {
         int count = from < end ? bytes[from] & 0xFF : 0;
-        int at = from + 1 + 2 * count;
-        if (at > end) throw new MalformedMessageException("a truncated compound", from);
+        int offset = from + 1 + 2 * count;
+        if (offset > end) throw new MalformedMessageException("truncated compound message", from);
         for (int i = 0; i < count; i++) {
-            int lengthAt = from + 1 + 2 * i;
-            int length = (bytes[lengthAt] & 0xFF) << 8 | bytes[lengthAt + 1] & 0xFF;
-            if (length > end - at) {
-                partsRefused += count - i;
+            int lengthOffset = from + 1 + 2 * i;
+            int length = (bytes[lengthOffset] & 0xFF) << 8 | bytes[lengthOffset + 1] & 0xFF;
+            if (length > end - offset) {
+                partsRejected += count - i;
                 return;
             }
             try {
-                dispatch(bytes, at, at + length, budget, depth + 1, into);
+                dispatch(bytes, offset, offset + length, budget, depth + 1, into);
             } catch (MalformedMessageException e) {
-                partsRefused++;
+                partsRejected++;
             }
-            at += length;
+            offset += length;
         }
     }
 }

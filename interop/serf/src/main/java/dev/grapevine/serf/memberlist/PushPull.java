@@ -1,28 +1,30 @@
 package dev.grapevine.serf.memberlist;
 
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's whole knowledge, exchanged over a stream: type byte 6, map{Join, Nodes, UserStateLen}, one map per node,
- * then the delegate's bytes. Source: hashicorp/memberlist, net.go, pushPullHeader and pushNodeState.
+ * A node's full state, exchanged over TCP: type byte 6, map{Join, Nodes, UserStateLen}, one map per node, then the
+ * delegate's bytes. Source: hashicorp/memberlist, net.go, pushPullHeader and pushNodeState.
  *
- * @param join whether the exchange belongs to a join
- * @param userState the delegate's state (Serf: {@code PushPullState} behind its type byte)
+ * @param join whether the push/pull is part of a join
+ * @param userState the delegate's state (for Serf, an encoded {@code PushPullState})
  */
 public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) implements Message {
-    /** Limit for the nodes in one exchange. */
+    /** The maximum number of nodes in one push/pull. */
     public static final int MAX_NODES = 1_048_576;
-    /** Limit for the delegate's state, bytes. */
+    /** The maximum size of the delegate's state. */
     public static final int MAX_USER_STATE_BYTES = 20 * 1024 * 1024;
 
-    /** The state of a node; the ordinal is its number on the wire. */
+    /** The state of a node; the ordinal is its wire value. */
     public enum State {
         ALIVE,
         SUSPECT,
@@ -33,22 +35,22 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
     /**
      * One node.
      *
-     * @param state the number of a {@link State}; ignore any other number
+     * @param state the ordinal of a {@link State}; other values must be ignored
      */
     public record NodeState(
             String name,
             @Nullable Bytes addr,
             int port,
             @Nullable Bytes meta,
-            long incarnation,
-            long state,
+            @Unsigned(32) long incarnation,
+            @Signed long state,
             @Nullable Bytes vsn) {
         public NodeState withoutMeta() {
             return new NodeState(name, addr, port, null, incarnation, state, vsn);
         }
     }
 
-    private record Header(boolean join, long nodes, long userStateLen) {}
+    private record Header(boolean join, @Signed long nodes, @Signed long userStateLen) {}
 
     /** Copies the list. */
     public PushPull {
@@ -56,15 +58,15 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
     }
 
     /** Appends type byte, header, nodes and state. */
-    public void write(MsgPackWriter to) {
-        Records.write(new Header(join, nodes.size(), userState.size()), to.octet(Message.PUSH_PULL));
-        for (NodeState node : nodes) Records.write(node, to);
-        to.raw(userState);
+    public void write(MsgPackWriter out) {
+        RecordCodec.write(new Header(join, nodes.size(), userState.size()), out.octet(Message.PUSH_PULL));
+        for (NodeState node : nodes) RecordCodec.write(node, out);
+        out.raw(userState);
     }
 
     /**
-     * Reads what follows the type byte, in as many attempts as needed. It keeps what it has read, so that a slow peer
-     * does not make us start again with every byte.
+     * Incrementally parses what follows the type byte. It keeps its progress, so a slow peer cannot force a restart for
+     * every byte.
      */
     static final class Parser {
         private final List<NodeState> nodes = new ArrayList<>();
@@ -75,16 +77,17 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
         private int consumed;
 
         /**
-         * Continues with all bytes since the type byte, for up to {@code most} nodes; null if there are more.
+         * Parses up to {@code maxNodes} more nodes from {@code buffer}, which holds all bytes after the type byte.
+         * Returns null if more remain.
          *
-         * @throws MalformedMessageException if the bytes are truncated (the needed length counts from the first byte of
-         *     {@code all}) or malformed
+         * @throws MalformedMessageException if the bytes are malformed or truncated; the needed length counts from the
+         *     start of {@code buffer}
          */
         @Nullable
-        PushPull read(java.nio.ByteBuffer all, int most) {
-            int start = all.position();
-            for (int left = most; left > 0; left--) {
-                MsgPackReader in = new MsgPackReader(all.slice(start + consumed, all.limit() - start - consumed));
+        PushPull read(java.nio.ByteBuffer buffer, int maxNodes) {
+            int start = buffer.position();
+            for (int remaining = maxNodes; remaining > 0; remaining--) {
+                MsgPackReader in = new MsgPackReader(buffer.slice(start + consumed, buffer.limit() - start - consumed));
                 try {
                     if (!headerRead) readHeader(in);
                     else if (nodes.size() < nodeCount) nodes.add(readNode(in));
@@ -99,13 +102,13 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
         }
 
         private void readHeader(MsgPackReader in) {
-            Header header = Records.read(Header.class, in);
+            Header header = RecordCodec.read(Header.class, in);
             long count = header.nodes;
             long bytes = header.userStateLen;
             if (count < 0 || count > MAX_NODES)
-                throw new MalformedMessageException("a count of " + count + " nodes", 0);
+                throw new MalformedMessageException("invalid node count " + count, 0);
             if (bytes < 0 || bytes > MAX_USER_STATE_BYTES)
-                throw new MalformedMessageException("a state of " + bytes + " bytes", 0);
+                throw new MalformedMessageException("invalid user state length " + bytes, 0);
             join = header.join;
             nodeCount = (int) count;
             userStateBytes = (int) bytes;
@@ -113,9 +116,9 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
         }
 
         private static NodeState readNode(MsgPackReader in) {
-            NodeState node = Records.read(NodeState.class, in);
-            // An entry of one byte must not cost us a record of hundreds.
-            if (node.name.isEmpty()) throw new MalformedMessageException("a node without a name", in.offset());
+            NodeState node = RecordCodec.read(NodeState.class, in);
+            // Otherwise each one-byte entry would allocate hundreds of bytes.
+            if (node.name.isEmpty()) throw new MalformedMessageException("empty node name", in.offset());
             return node;
         }
     }

@@ -1,9 +1,10 @@
 package dev.grapevine.serf.memberlist;
 
+import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -11,105 +12,105 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the messages of streams: {@code [label header, by the side that dialled] [encrypt] [compress] message}.
+ * Encodes messages for TCP streams: {@code [label header, from the dialing side only] [encrypt] [compress] message}.
  * Source: hashicorp/memberlist, net.go, rawSendMsgStream and encryptLocalState.
  */
 public final class StreamCodec {
-    /** Limit for the encrypted bytes of a stream. */
-    public static final int MAX_SEALED_BYTES = 20 * 1024 * 1024;
-    /** Limit for the decompressed bytes of a stream. */
-    public static final int MAX_UNPACKED_BYTES = 40 * 1024 * 1024;
+    /** Limit on the encrypted size of a message. */
+    public static final int MAX_ENCRYPTED_BYTES = 20 * 1024 * 1024;
+    /** Limit on the decompressed size of a message. */
+    public static final int MAX_DECOMPRESSED_BYTES = 40 * 1024 * 1024;
 
-    /** Bytes to compress or decompress in one step of a chore. */
+    /** The bytes to compress or decompress in one incremental step. */
     static final int STEP_BYTES = 1024;
 
-    /** What precedes the bytes of a {@link Message.User} on a stream, behind the type byte. */
-    record UserHeader(long userMsgLen) {}
+    /** The header between the type byte and the payload of a {@link Message.User} on a stream. */
+    record UserHeader(@Signed long userMsgLen) {}
 
-    private final Wire wire;
-    private final Sealer sealer;
+    private final WireSettings wire;
+    private final Encryptor encryptor;
 
-    /** A codec. The sealer's keyring may change later. */
-    public StreamCodec(Wire wire, Sealer sealer) {
+    /** Creates a codec. The encryptor's keyring may change later. */
+    public StreamCodec(WireSettings wire, Encryptor encryptor) {
         this.wire = wire;
-        this.sealer = sealer;
+        this.encryptor = encryptor;
     }
 
-    Wire wire() {
+    WireSettings wire() {
         return wire;
     }
 
-    Sealer sealer() {
-        return sealer;
+    Encryptor encryptor() {
+        return encryptor;
     }
 
-    /** The bytes of {@code message} on a stream that we dialled or accepted. */
-    public Bytes seal(Message message, boolean dialled) {
-        return seal(encoded(message), dialled);
+    /** Encodes {@code message} for an outbound or inbound stream. */
+    public Bytes encode(Message message, boolean outbound) {
+        return encode(serialize(message), outbound);
     }
 
-    /** As above, for a message that is encoded already, from its type byte on. */
-    public Bytes seal(MsgPackWriter message, boolean dialled) {
+    /** Compresses, encrypts and frames a message that is already serialized with its type byte. */
+    public Bytes encode(MsgPackWriter message, boolean outbound) {
         List<Bytes> result = new ArrayList<>();
-        BooleanSupplier sealing = sealing(message, dialled, result::add);
-        while (sealing.getAsBoolean()) continue;
+        BooleanSupplier task = encodeIncrementally(message, outbound, result::add);
+        while (task.getAsBoolean()) continue;
         return result.getFirst();
     }
 
-    private static MsgPackWriter encoded(Message message) {
-        MsgPackWriter out = new MsgPackWriter(Dialect.GOSSIP);
+    private static MsgPackWriter serialize(Message message) {
+        MsgPackWriter out = new MsgPackWriter(Encoding.GOSSIP);
         if (message instanceof Message.User(Bytes payload))
-            Records.write(new UserHeader(payload.size()), out.octet(Message.USER))
+            RecordCodec.write(new UserHeader(payload.size()), out.octet(Message.USER))
                     .raw(payload);
         else Message.write(message, out);
         return out;
     }
 
-    /** As above, as a chore. {@code sealed} receives the bytes at the end. */
-    public BooleanSupplier sealing(Message message, boolean dialled, Consumer<Bytes> sealed) {
-        return sealing(encoded(message), dialled, sealed);
+    /** Returns an incremental task that encodes {@code message} and passes the result to {@code onEncoded}. */
+    public BooleanSupplier encodeIncrementally(Message message, boolean outbound, Consumer<Bytes> onEncoded) {
+        return encodeIncrementally(serialize(message), outbound, onEncoded);
     }
 
-    private BooleanSupplier sealing(MsgPackWriter message, boolean dialled, Consumer<Bytes> sealed) {
+    private BooleanSupplier encodeIncrementally(MsgPackWriter message, boolean outbound, Consumer<Bytes> onEncoded) {
         byte[] plain = message.toBytes().array();
         Lzw lzw = new Lzw();
         if (wire.compression()) lzw.begin(plain, 0, plain.length);
         return () -> {
-            if (wire.compression() && lzw.goOn(STEP_BYTES)) return true;
-            sealed.accept(wrapped(plain, wire.compression() ? lzw.packed() : null, dialled));
+            if (wire.compression() && lzw.advance(STEP_BYTES)) return true;
+            onEncoded.accept(wrap(plain, wire.compression() ? lzw.finish() : null, outbound));
             return false;
         };
     }
 
-    private Bytes wrapped(byte[] plain, byte @Nullable [] packed, boolean dialled) {
-        MsgPackWriter out = new MsgPackWriter(Dialect.GOSSIP);
+    private Bytes wrap(byte[] plain, byte @Nullable [] compressed, boolean outbound) {
+        MsgPackWriter out = new MsgPackWriter(Encoding.GOSSIP);
         byte[] body = plain;
-        if (packed != null) {
-            PacketCodec.writeCompressed(out, packed);
-            // The reference sends the compressed form even if it is longer. Receivers read both forms, so we send the
-            // shorter one.
+        if (compressed != null) {
+            PacketCodec.writeCompressed(out, compressed);
+            // memberlist sends the compressed form even if it is longer. Receivers accept both, so send the shorter
+            // one.
             if (out.size() < plain.length) body = out.toBytes().array();
             out.clear();
         }
-        if (dialled && wire.label().size() > 0)
+        if (outbound && wire.label().size() > 0)
             out.octet(Message.HAS_LABEL).octet(wire.label().size()).raw(wire.label());
-        if (sealer.keyring().isEmpty()) return out.raw(body, 0, body.length).toBytes();
-        byte[] header = header(Sealer.sealedBytes(wire.encryptionVersion(), body.length));
-        byte[] sealed = sealer.seal(wire.encryptionVersion(), body, aad(header));
-        return out.raw(header, 0, header.length).raw(sealed, 0, sealed.length).toBytes();
+        if (encryptor.keyring().isEmpty()) return out.raw(body, 0, body.length).toBytes();
+        byte[] header = header(Encryptor.encryptedSize(wire.encryptionVersion(), body.length));
+        byte[] encrypted = encryptor.encrypt(wire.encryptionVersion(), body, aad(header));
+        return out.raw(header, 0, header.length).raw(encrypted, 0, encrypted.length).toBytes();
     }
 
-    static byte[] header(int sealedBytes) {
+    static byte[] header(int encryptedSize) {
         return new byte[] {
             Message.ENCRYPT,
-            (byte) (sealedBytes >>> 24),
-            (byte) (sealedBytes >>> 16),
-            (byte) (sealedBytes >>> 8),
-            (byte) sealedBytes
+            (byte) (encryptedSize >>> 24),
+            (byte) (encryptedSize >>> 16),
+            (byte) (encryptedSize >>> 8),
+            (byte) encryptedSize
         };
     }
 
-    /** The additional data to authenticate: the five header bytes and our label, in both directions. */
+    /** Returns the additional authenticated data: the five header bytes and the label, in both directions. */
     byte[] aad(byte[] header) {
         byte[] aad =
                 java.util.Arrays.copyOf(header, header.length + wire.label().size());

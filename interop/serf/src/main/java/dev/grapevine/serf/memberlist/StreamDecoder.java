@@ -3,39 +3,39 @@ package dev.grapevine.serf.memberlist;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the one message of a stream as its bytes arrive. The stream announces no length; the structure shows where the
- * message ends. While needed bytes are missing, no work is repeated, so a peer that sends one byte at a time costs
+ * Decodes the single message of a stream as its bytes arrive. There is no length prefix; the structure shows where the
+ * message ends. Parsing only resumes once enough bytes are buffered, so a peer that sends one byte at a time costs
  * little.
  */
 public final class StreamDecoder {
-    /** The result of reading the bytes so far. */
+    /** The result of decoding the bytes received so far. */
     public sealed interface Outcome {
-        /** The message is not complete. */
+        /** The message is incomplete. */
         enum More implements Outcome {
             /** More bytes are needed. */
             NEEDED,
-            /** All bytes are there. {@link #work} continues with them. */
+            /** All bytes have arrived; call {@link #step} to continue. */
             WORKING
         }
 
         record Complete(Message message) implements Outcome {}
 
-        /** The stream is useless. If {@code reply} is not null, send it as an err message before closing. */
-        record Useless(String reason, @Nullable String reply) implements Outcome {}
+        /** The stream is invalid. If {@code reply} is not null, send it as an error message before closing. */
+        record Invalid(String reason, @Nullable String reply) implements Outcome {}
     }
 
     private static final int NODES_PER_STEP = 8;
-    // Compression shortens the tables of a thousand similar members twenty times. A much higher ratio is an attack.
+    // The state of a thousand similar members compresses about 20:1. A much higher ratio is a decompression bomb.
     private static final int MAX_RATIO = 200;
-    // Twice what the most and largest events take. They may all be equal, and shrink a thousand times.
-    private static final int UNPACKED_BYTES = 10 * 1024 * 1024;
+    // Allowed at any ratio: twice a full buffer of maximum-size events, which may be identical and compress 1000:1.
+    private static final int BASE_DECOMPRESSED_BYTES = 10 * 1024 * 1024;
 
     private final StreamCodec codec;
     private byte[] bytes = new byte[512];
@@ -44,84 +44,84 @@ public final class StreamDecoder {
     private int from;
     private boolean labelRead;
     private PushPull.@Nullable Parser pushPull;
-    private Lzw.@Nullable Unpacking unpacking;
-    private byte @Nullable [] unpacked;
+    private Lzw.@Nullable Decompressor decompressor;
+    private byte @Nullable [] decompressed;
 
     /**
-     * A decoder for one direction of one stream.
+     * Creates a decoder for one direction of a stream.
      *
-     * @param dialled whether we dialled: then the peer sends no label header
+     * @param outbound whether we opened the stream, in which case the peer sends no label header
      */
-    public StreamDecoder(StreamCodec codec, boolean dialled) {
+    public StreamDecoder(StreamCodec codec, boolean outbound) {
         this.codec = codec;
-        this.labelRead = dialled;
+        this.labelRead = outbound;
     }
 
-    public int heldBytes() {
+    public int bufferedBytes() {
         return size;
     }
 
     /**
-     * Takes bytes and says whether the message is complete. After any outcome but {@link Outcome.More} the decoder is
-     * spent.
+     * Appends bytes and decodes as far as possible. The decoder cannot be reused after any outcome but {@link
+     * Outcome.More}.
      */
-    public Outcome feed(ByteBuffer arrived) {
-        Outcome outcome = take(arrived);
-        while (outcome == Outcome.More.WORKING) outcome = work();
+    public Outcome feed(ByteBuffer data) {
+        Outcome outcome = append(data);
+        while (outcome == Outcome.More.WORKING) outcome = step();
         return outcome;
     }
 
-    /** As {@link #feed}, but leaves long work to {@link #work}. */
-    public Outcome take(ByteBuffer arrived) {
-        int count = arrived.remaining();
-        if (count > StreamCodec.MAX_UNPACKED_BYTES - size) return new Outcome.Useless("too many bytes", null);
+    /** Like {@link #feed}, but leaves decompression to {@link #step}. */
+    public Outcome append(ByteBuffer data) {
+        int count = data.remaining();
+        if (count > StreamCodec.MAX_DECOMPRESSED_BYTES - size) return new Outcome.Invalid("message too large", null);
         if (count > bytes.length - size) bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, size + count));
-        arrived.get(arrived.position(), bytes, size, count);
+        data.get(data.position(), bytes, size, count);
         size += count;
         if (size < neededBytes) return Outcome.More.NEEDED;
         try {
             return read();
         } catch (MalformedMessageException e) {
-            if (!e.isTruncated()) return new Outcome.Useless(String.valueOf(e.getMessage()), null);
+            if (!e.isTruncated()) return new Outcome.Invalid(String.valueOf(e.getMessage()), null);
             neededBytes = e.neededBytes();
-            if (neededBytes > StreamCodec.MAX_UNPACKED_BYTES || neededBytes < 0)
-                return new Outcome.Useless("a length of " + neededBytes, null);
+            if (neededBytes > StreamCodec.MAX_DECOMPRESSED_BYTES || neededBytes < 0)
+                return new Outcome.Invalid("invalid length " + neededBytes, null);
             return Outcome.More.NEEDED;
         }
     }
 
-    /** Does the next step of reading a compressed message. */
-    public Outcome work() {
+    /** Runs the next step of decoding a compressed message. */
+    public Outcome step() {
         try {
-            if (unpacked == null) {
-                if (Objects.requireNonNull(unpacking).goOn(StreamCodec.STEP_BYTES)) return Outcome.More.WORKING;
-                unpacked = unpacking.unpacked();
-                unpacking = null;
+            if (decompressed == null) {
+                if (Objects.requireNonNull(decompressor).advance(StreamCodec.STEP_BYTES)) return Outcome.More.WORKING;
+                decompressed = decompressor.result();
+                decompressor = null;
                 pushPull = null;
-                if (unpacked.length > 0 && unpacked[0] == Message.COMPRESS)
-                    return new Outcome.Useless("compressed twice", null);
+                if (decompressed.length > 0 && decompressed[0] == Message.COMPRESS)
+                    return new Outcome.Invalid("compressed twice", null);
             }
-            return message(ByteBuffer.wrap(unpacked));
+            return message(ByteBuffer.wrap(decompressed));
         } catch (MalformedMessageException e) {
-            return new Outcome.Useless(String.valueOf(e.getMessage()), null);
+            return new Outcome.Invalid(String.valueOf(e.getMessage()), null);
         }
     }
 
     private Outcome read() {
         if (!labelRead) readLabel();
-        need(from + 1);
-        boolean keyed = !codec.sealer().keyring().isEmpty();
+        require(from + 1);
+        boolean encryptionEnabled = !codec.encryptor().keyring().isEmpty();
         int type = bytes[from] & 0xFF;
         if (type == Message.ENCRYPT) {
-            if (!keyed) {
+            if (!encryptionEnabled) {
                 String reply = "Remote state is encrypted and encryption is not configured";
-                return new Outcome.Useless(reply, reply);
+                return new Outcome.Invalid(reply, reply);
             }
-            return readSealed();
+            return readEncrypted();
         }
-        if (keyed) {
+        if (encryptionEnabled) {
             String reply = "Encryption is configured but remote state is not encrypted";
-            return new Outcome.Useless(reply, reply);
+            return new Outcome.Invalid(reply, reply);
         }
         try {
             return message(ByteBuffer.wrap(bytes, from, size - from));
@@ -131,38 +131,38 @@ public final class StreamDecoder {
     }
 
     private void readLabel() {
-        need(1);
+        require(1);
         boolean labelled = (bytes[0] & 0xFF) == Message.HAS_LABEL;
         Bytes found = Bytes.EMPTY;
         if (labelled) {
-            need(2);
+            require(2);
             int length = bytes[1] & 0xFF;
-            if (length == 0) throw new MalformedMessageException("a broken label", 1);
-            need(2 + length);
+            if (length == 0) throw new MalformedMessageException("malformed label", 1);
+            require(2 + length);
             found = Bytes.of(bytes, 2, length);
         }
-        if (!found.equals(codec.wire().label())) throw new MalformedMessageException("another label", 0);
+        if (!found.equals(codec.wire().label())) throw new MalformedMessageException("label mismatch", 0);
         labelRead = true;
         from = labelled ? 2 + found.size() : 0;
     }
 
-    private Outcome readSealed() {
-        need(from + 5);
+    private Outcome readEncrypted() {
+        require(from + 5);
         long length = ByteBuffer.wrap(bytes).getInt(from + 1) & 0xFFFF_FFFFL;
-        if (length > StreamCodec.MAX_SEALED_BYTES)
-            throw new MalformedMessageException("an encrypted state of " + length + " bytes", from);
-        need(from + 5 + (int) length);
+        if (length > StreamCodec.MAX_ENCRYPTED_BYTES)
+            throw new MalformedMessageException("invalid encrypted state length " + length, from);
+        require(from + 5 + (int) length);
         byte[] plain;
         try {
             byte[] aad = codec.aad(Arrays.copyOfRange(bytes, from, from + 5));
-            plain = codec.sealer().open(bytes, from + 5, (int) length, aad);
+            plain = codec.encryptor().decrypt(bytes, from + 5, (int) length, aad);
         } catch (MalformedMessageException e) {
-            return new Outcome.Useless("cannot decrypt: " + e.getMessage(), e.getMessage());
+            return new Outcome.Invalid("cannot decrypt: " + e.getMessage(), e.getMessage());
         }
         pushPull = null;
         try {
             return message(ByteBuffer.wrap(plain));
-        } catch (MalformedMessageException e) { // the encrypted part is complete, so more bytes cannot help
+        } catch (MalformedMessageException e) { // The encrypted frame is complete, so truncation inside it is final.
             throw new MalformedMessageException(String.valueOf(e.getMessage()), e.offset());
         }
     }
@@ -173,14 +173,14 @@ public final class StreamDecoder {
         ByteBuffer body = in.slice(in.position() + 1, in.remaining() - 1);
         try {
             if (type == Message.COMPRESS) {
-                long most = UNPACKED_BYTES + (long) MAX_RATIO * body.remaining();
-                unpacking = PacketCodec.unpacking(
-                        new MsgPackReader(body), (int) Math.min(most, StreamCodec.MAX_UNPACKED_BYTES));
+                long limit = BASE_DECOMPRESSED_BYTES + (long) MAX_RATIO * body.remaining();
+                decompressor = PacketCodec.decompressor(
+                        new MsgPackReader(body), (int) Math.min(limit, StreamCodec.MAX_DECOMPRESSED_BYTES));
                 return Outcome.More.WORKING;
             }
             if (type == Message.PUSH_PULL) {
                 if (pushPull == null) pushPull = new PushPull.Parser();
-                PushPull state = pushPull.read(body, unpacked == null ? Integer.MAX_VALUE : NODES_PER_STEP);
+                PushPull state = pushPull.read(body, decompressed == null ? Integer.MAX_VALUE : NODES_PER_STEP);
                 return state == null ? Outcome.More.WORKING : new Outcome.Complete(state);
             }
             return new Outcome.Complete(
@@ -195,13 +195,13 @@ public final class StreamDecoder {
     }
 
     private static Message user(MsgPackReader in) {
-        long length = Records.read(StreamCodec.UserHeader.class, in).userMsgLen();
+        long length = RecordCodec.read(StreamCodec.UserHeader.class, in).userMsgLen();
         if (length < 0 || length > PushPull.MAX_USER_STATE_BYTES)
-            throw new MalformedMessageException("a user message of " + length + " bytes", in.offset());
+            throw new MalformedMessageException("invalid user message length " + length, in.offset());
         return new Message.User(in.raw((int) length));
     }
 
-    private void need(int count) {
+    private void require(int count) {
         if (size < count) throw MalformedMessageException.truncated(size, count);
     }
 }

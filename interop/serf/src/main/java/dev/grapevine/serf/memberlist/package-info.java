@@ -1,4 +1,4 @@
-/** memberlist, the layer under Serf: packets, streams, encryption, the node table and its merge rules. */
+/** The wire format of memberlist, the layer below Serf: packets, streams, compression and encryption. */
 @NullMarked
 package dev.grapevine.serf.memberlist;
 

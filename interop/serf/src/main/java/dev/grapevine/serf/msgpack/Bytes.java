@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** An immutable run of bytes with value equality, so that messages can be records. */
+/** An immutable byte string with value equality, for use in message records. */
 public final class Bytes {
     public static final Bytes EMPTY = new Bytes(new byte[0]);
 
@@ -15,17 +15,17 @@ public final class Bytes {
         this.bytes = bytes;
     }
 
-    /** A copy of {@code bytes}. */
+    /** Copies {@code bytes}. */
     public static Bytes of(byte[] bytes) {
         return bytes.length == 0 ? EMPTY : new Bytes(bytes.clone());
     }
 
-    /** A copy of {@code count} bytes from {@code from} on. */
+    /** Copies {@code count} bytes starting at {@code from}. */
     public static Bytes of(byte[] bytes, int from, int count) {
         return count == 0 ? EMPTY : new Bytes(Arrays.copyOfRange(bytes, from, from + count));
     }
 
-    /** A copy of what remains in {@code buffer}, whose position does not move. */
+    /** Copies the remaining bytes of {@code buffer} without changing its position. */
     public static Bytes of(ByteBuffer buffer) {
         byte[] copy = new byte[buffer.remaining()];
         buffer.get(buffer.position(), copy);
@@ -45,9 +45,9 @@ public final class Bytes {
     }
 
     /**
-     * The byte at {@code index}, {@code 0..255}.
+     * Returns the unsigned byte at {@code index}.
      *
-     * @throws IndexOutOfBoundsException if there is none
+     * @throws IndexOutOfBoundsException if the index is out of range
      */
     public int at(int index) {
         return bytes[index] & 0xFF;
@@ -57,12 +57,12 @@ public final class Bytes {
         return bytes.clone();
     }
 
-    /** A copy of the bytes from {@code from} (inclusive) to the end. */
-    public Bytes from(int from) {
+    /** Returns the bytes from {@code from} (inclusive) to the end. */
+    public Bytes slice(int from) {
         return of(bytes, from, bytes.length - from);
     }
 
-    /** A read-only view. */
+    /** Returns a read-only view. */
     public ByteBuffer buffer() {
         return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     }
@@ -71,8 +71,8 @@ public final class Bytes {
         buffer.put(bytes);
     }
 
-    /** The bytes read as UTF-8; what is not becomes U+FFFD. */
-    public String text() {
+    /** Decodes the bytes as UTF-8, replacing malformed input with U+FFFD. */
+    public String asString() {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
@@ -94,7 +94,7 @@ public final class Bytes {
         return Arrays.hashCode(bytes);
     }
 
-    /** At most 32 bytes in hexadecimal, then the length. */
+    /** Returns the bytes in hexadecimal; more than 32 are abbreviated. */
     @Override
     public String toString() {
         String hex = HexFormat.of().formatHex(bytes, 0, Math.min(32, bytes.length));

@@ -1,6 +1,6 @@
 package dev.grapevine.serf.msgpack;
 
-/** A peer sent bytes that cannot be read. There is no stack trace, because the fault is the peer's, not ours. */
+/** Thrown when a peer's bytes cannot be decoded. It has no stack trace, since it does not indicate a local bug. */
 public final class MalformedMessageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -8,9 +8,9 @@ public final class MalformedMessageException extends RuntimeException {
     private final int neededBytes;
 
     /**
-     * A fault that more bytes cannot repair.
+     * Creates an exception for input that is invalid whatever follows it.
      *
-     * @param offset where, counted from the start of what was being read
+     * @param offset the position of the error from the start of the input
      */
     public MalformedMessageException(String reason, int offset) {
         this(reason, offset, 0);
@@ -23,25 +23,25 @@ public final class MalformedMessageException extends RuntimeException {
     }
 
     /**
-     * The bytes end too early. On a stream, wait for more.
+     * Creates an exception for truncated input. On a stream, the caller should wait for more bytes.
      *
-     * @param neededBytes with a shorter input, reading again is useless; {@code > 0}
+     * @param neededBytes the minimum input length at which a retry can succeed, {@code > 0}
      */
     public static MalformedMessageException truncated(int offset, int neededBytes) {
         return new MalformedMessageException("truncated", offset, neededBytes);
     }
 
-    /** Where, counted from the start of what was being read. */
+    /** Returns the position of the error from the start of the input. */
     public int offset() {
         return offset;
     }
 
-    /** Whether more bytes may help. */
+    /** Returns whether decoding may succeed with more bytes. */
     public boolean isTruncated() {
         return neededBytes > 0;
     }
 
-    /** The input is useless while shorter than this many bytes; {@code 0} when it is useless at any length. */
+    /** Returns the minimum input length at which a retry can succeed, or {@code 0} if none can. */
     public int neededBytes() {
         return neededBytes;
     }

@@ -1,4 +1,4 @@
-/** The part of MessagePack that Serf and memberlist speak, in its two dialects, read within hard budgets. */
+/** The subset of MessagePack that Serf and memberlist use, with strict limits on untrusted input. */
 @NullMarked
 package dev.grapevine.serf.msgpack;
 

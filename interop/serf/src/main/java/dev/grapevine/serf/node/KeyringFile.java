@@ -12,58 +12,57 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Keeps a node's keyring in a file: a JSON array of base64 texts, the primary key first, readable by the owner only.
- * The reference agent reads what we write, and we read what it writes.
+ * Stores a keyring in Serf's file format: a JSON array of base64 strings, primary key first, readable only by the
+ * owner.
  */
 public final class KeyringFile {
     private static final long MAX_BYTES = 1 << 20;
 
     private final Path path;
 
-    /** The file at {@code path}, which is not touched yet. */
+    /** Creates a handle without accessing the file. */
     public KeyringFile(Path path) {
         this.path = path;
     }
 
     /**
-     * The keys, primary first.
+     * Reads the keys, primary first.
      *
-     * @throws IOException if the file cannot be read, is no array of base64 texts, or has no keys; the message says
-     *     which
+     * @throws IOException if the file is unreadable, is not an array of base64 strings, or has no keys
      */
     public List<Bytes> read() throws IOException {
-        if (Files.size(path) > MAX_BYTES) throw new IOException("Failed to read keyring file: it has over 1 MiB");
+        if (Files.size(path) > MAX_BYTES) throw new IOException("Failed to read keyring file: larger than 1 MiB");
         String text = Files.readString(path, StandardCharsets.UTF_8).strip();
         List<Bytes> keys = new ArrayList<>();
-        if (!text.startsWith("[") || !text.endsWith("]")) throw noArray();
+        if (!text.startsWith("[") || !text.endsWith("]")) throw notAnArray();
         for (String element : text.substring(1, text.length() - 1).strip().split(",")) {
             String quoted = element.strip();
             if (quoted.isEmpty() && keys.isEmpty()) break;
-            if (!quoted.startsWith("\"") || quoted.indexOf('"', 1) != quoted.length() - 1) throw noArray();
+            if (!quoted.startsWith("\"") || quoted.indexOf('"', 1) != quoted.length() - 1) throw notAnArray();
             keys.add(key(quoted.substring(1, quoted.length() - 1)));
         }
         if (keys.isEmpty()) throw new IOException("Keyring file contains no keys");
         return keys;
     }
 
-    private static IOException noArray() {
+    private static IOException notAnArray() {
         return new IOException("Failed to decode keyring file: not a JSON array of strings");
     }
 
     private static Bytes key(String text) throws IOException {
         byte[] key;
         try {
-            if (text.length() % 4 != 0) throw new IllegalArgumentException("illegal base64 data: it is cut short");
+            if (text.length() % 4 != 0) throw new IllegalArgumentException("invalid base64: length is not a multiple of 4");
             key = Base64.getDecoder().decode(text);
-        } catch (IllegalArgumentException wrong) {
-            throw new IOException("Failed to decode key from keyring: " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new IOException("Failed to decode key from keyring: " + e.getMessage());
         }
-        String wrong = new Keyring(List.of()).add(Bytes.of(key));
-        if (wrong != null) throw new IOException("Failed to restore keyring: " + wrong);
+        String error = new Keyring(List.of()).add(Bytes.of(key));
+        if (error != null) throw new IOException("Failed to restore keyring: " + error);
         return Bytes.of(key);
     }
 
-    /** Replaces the file's content; a crash leaves either the old or the new one. */
+    /** Replaces the file atomically. */
     public void write(List<Bytes> keys) throws IOException {
         StringBuilder json = new StringBuilder("[");
         for (int i = 0; i < keys.size(); i++) {

@@ -9,7 +9,7 @@ import dev.grapevine.runtime.Loop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.QueryKey;
 import dev.grapevine.serf.SerfCommand;
-import dev.grapevine.serf.SerfDialect;
+import dev.grapevine.serf.MembershipEventAdapter;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfMember;
@@ -35,36 +35,34 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a Serf cluster, also of the LAN pool that Consul agents form.
- *
+ * A member of a Serf cluster, or of a Consul LAN gossip pool.
  * <pre>{@code
  * try (SerfNode node = SerfNode.join("10.0.0.5")) {
- *     node.onUserEvent("deploy", event -> System.out.println(event.text()));
+ *     node.onUserEvent("deploy", event -> System.out.println(event.asString()));
  *     node.sendUserEvent("hello", Bytes.utf8("from Java"));
  *     node.members().forEach(member -> System.out.println(member.name() + " is " + member.status()));
  * }
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RefusedException}, whose message
- * says why. After {@link #close}, futures fail with {@link java.util.concurrent.RejectedExecutionException}.
- * {@link #close} announces nothing, so the other members will report a failure; call {@link #leave} first to leave
- * properly.
+ * the node. A rejected command fails its future with {@link dev.grapevine.core.RefusedException}. After {@link #close},
+ * futures fail with {@link java.util.concurrent.RejectedExecutionException}. Call {@link #leave} before {@link #close}
+ * for a graceful leave; otherwise the other members report a failure.
  */
 public final class SerfNode implements AutoCloseable {
-    private static final int MOST_INBOUND_STREAMS = 512; // as many as the machine accepts
-    private static final int MOST_OUTBOUND_STREAMS = 64;
+    private static final int MAX_INBOUND_STREAMS = 512; // matches the machine's limit
+    private static final int MAX_OUTBOUND_STREAMS = 64;
 
     private final String name;
     private final NodeAddress address;
     private final Loop loop;
     private final @Nullable SnapshotFile snapshot;
     private final @Nullable KeyringFile keyring;
-    private final Map<Long, SerfQuery> queries = new ConcurrentHashMap<>(); // those that run, by the ids of their keys
+    private final Map<Long, SerfQuery> queries = new ConcurrentHashMap<>(); // running queries by id
     private final CopyOnWriteArrayList<Consumer<? super SerfEvent>> listeners = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Consumer<? super MembershipEvent>> membershipListeners =
             new CopyOnWriteArrayList<>();
-    private final SerfDialect dialect;
+    private final MembershipEventAdapter adapter;
     private final long startNanos;
     private final Host host;
 
@@ -82,24 +80,24 @@ public final class SerfNode implements AutoCloseable {
         this.snapshot = snapshot;
         this.keyring = keyring;
         this.startNanos = System.nanoTime();
-        this.dialect = new SerfDialect(name);
+        this.adapter = new MembershipEventAdapter(name);
         this.listeners.addAll(listeners);
-        HostSettings limits = HostSettings.named(name).maxStreams(MOST_INBOUND_STREAMS, MOST_OUTBOUND_STREAMS);
+        HostSettings limits = HostSettings.named(name).maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
         this.host = loop.host(new SerfMachine(settings, random), sockets, limits, this::onEvent);
     }
 
     /**
-     * Starts a node named after this computer, on all its addresses and port 7946, and joins the cluster of the given
-     * members. Waits until one of them has answered.
+     * Starts a node named after the host, on all its addresses and port 7946, and joins a cluster. Blocks until a seed
+     * has responded.
      *
      * @param seeds members of the cluster: {@code host} or {@code host:port}
-     * @throws IOException if the sockets cannot be opened or no seed answers; the node is closed then
+     * @throws IOException if the sockets cannot be opened or no seed responds; the node is then closed
      */
     public static SerfNode join(String... seeds) throws IOException {
         return builder().seeds(List.of(seeds)).start();
     }
 
-    /** Starts a node with settings of your own. */
+    /** Returns a builder for a node with custom settings. */
     public static SerfNodeBuilder builder() {
         return new SerfNodeBuilder();
     }
@@ -108,53 +106,50 @@ public final class SerfNode implements AutoCloseable {
         return name;
     }
 
-    /** Where other nodes reach this one. */
+    /** Returns the advertised address. */
     public NodeAddress address() {
         return address;
     }
 
-    /** Joins through any of {@code targets}; {@code ignoreOld} drops user events from before. */
+    /** Joins through any of {@code targets}; {@code ignoreOld} skips user events from before the join. */
     public CompletableFuture<SerfCommand.Joined> join(List<String> targets, boolean ignoreOld) {
         return command(new SerfCommand.Join(targets, ignoreOld), SerfCommand.Joined.class);
     }
 
-    /**
-     * Announces that this node leaves. Completes when the other members had time to receive that. Then call
-     * {@link #close}.
-     */
+    /** Leaves gracefully. Completes once the leave has had time to propagate; call {@link #close} afterwards. */
     public CompletableFuture<Void> leave() {
         return command(new SerfCommand.Leave(), SerfCommand.Done.class).thenRun(() -> {});
     }
 
-    /** All known members, this one included. */
+    /** Returns all known members, including the local node. */
     public List<SerfMember> members() {
         @SuppressWarnings("unchecked")
         List<SerfMember> members = (List<SerfMember>) await(command(new SerfCommand.Members(), List.class));
         return members;
     }
 
-    /** Clocks, queues, health and counters. */
+    /** Returns the clocks, queue depths, health score and metrics. */
     public SerfStats stats() {
         return await(command(new SerfCommand.Stats(), SerfStats.class));
     }
 
-    /** Sends a user event to all members, coalescing allowed. Completes when the event is on its way. */
+    /** Broadcasts a user event that may be coalesced. Completes when the event has been queued. */
     public CompletableFuture<Void> sendUserEvent(String event, @Nullable Bytes payload) {
         return command(new SerfCommand.SendUserEvent(event, payload, true), Long.class)
                 .thenRun(() -> {});
     }
 
-    /** Sends a query to all members. Completes with all answers when the query's time is over. */
-    public CompletableFuture<SerfQuery.Answers> ask(String query, @Nullable Bytes payload) {
-        return query(SerfCommand.Query.toAll(query, payload), SerfQuery.silent())
-                .thenCompose(SerfQuery::answers);
+    /** Broadcasts a query. Completes with all responses when the query times out. */
+    public CompletableFuture<SerfQuery.Result> query(String query, @Nullable Bytes payload) {
+        return query(SerfCommand.Query.toAll(query, payload), SerfQuery.noOpListener())
+                .thenCompose(SerfQuery::result);
     }
 
-    /** Sends a query with all its options. Completes when the query is on its way. */
+    /** Broadcasts a query with custom options. Completes when the query has been queued. */
     public CompletableFuture<SerfQuery> query(SerfCommand.Query query, SerfQuery.Listener listener) {
         long id = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         SerfQuery running = new SerfQuery(listener);
-        queries.put(id, running); // before the command, since our own ack may come at once
+        queries.put(id, running); // register first: the local ack may arrive immediately
         return command(query.withId(id), SerfCommand.QueryStarted.class)
                 .whenComplete((started, failure) -> {
                     if (failure != null) queries.remove(id);
@@ -162,7 +157,7 @@ public final class SerfNode implements AutoCloseable {
                 .thenApply(started -> running);
     }
 
-    /** Answers a query, once, before its deadline. */
+    /** Responds to a query, at most once and before its deadline. */
     public CompletableFuture<Void> respond(QueryKey query, @Nullable Bytes payload) {
         return command(new SerfCommand.Respond(query, payload), SerfCommand.Done.class)
                 .thenRun(() -> {});
@@ -172,9 +167,9 @@ public final class SerfNode implements AutoCloseable {
         return command(new SerfCommand.SetTags(tags), SerfCommand.Done.class).thenRun(() -> {});
     }
 
-    /** Runs any other command; {@link SerfCommand} names the type of each answer. */
-    public <T> CompletableFuture<T> command(SerfCommand command, Class<T> answer) {
-        return host.command(command).thenApply(answer::cast);
+    /** Runs any command; {@link SerfCommand} documents the result types. */
+    public <T> CompletableFuture<T> command(SerfCommand command, Class<T> resultType) {
+        return host.command(command).thenApply(resultType::cast);
     }
 
     /** Adds a listener for all events. Closing the result removes it. */
@@ -190,35 +185,35 @@ public final class SerfNode implements AutoCloseable {
     }
 
     /**
-     * Adds a listener for member changes as the events of our own nodes, with the evidence for each. With it a program
-     * may treat both kinds of cluster alike.
+     * Adds a listener for member changes as Grapevine {@link MembershipEvent}s with evidence, so that an application
+     * can treat Serf and Grapevine clusters alike.
      */
     public Registration onMembership(Consumer<? super MembershipEvent> listener) {
         membershipListeners.add(listener);
         return () -> membershipListeners.remove(listener);
     }
 
-    /** Why a member has its status: its chain of evidence, oldest first; empty for an unknown member. */
+    /** Returns the evidence for a member's status, oldest first; empty for an unknown member. */
     public List<Evidence> why(String member) {
-        synchronized (dialect) {
-            return dialect.why(member);
+        synchronized (adapter) {
+            return adapter.why(member);
         }
     }
 
     /** Adds a listener for user events with the given name. */
-    public Registration onUserEvent(String wanted, Consumer<SerfEvent.UserEventReceived> listener) {
+    public Registration onUserEvent(String expectedName, Consumer<SerfEvent.UserEventReceived> listener) {
         return onEvent(event -> {
-            if (event instanceof SerfEvent.UserEventReceived user && user.name().equals(wanted)) listener.accept(user);
+            if (event instanceof SerfEvent.UserEventReceived user && user.name().equals(expectedName)) listener.accept(user);
         });
     }
 
-    /** Answers queries with the given name. A null answer sends nothing. */
-    public Registration onQuery(String wanted, Function<SerfEvent.QueryReceived, @Nullable Bytes> answerer) {
+    /** Adds a handler for queries with the given name. If it returns null, no response is sent. */
+    public Registration onQuery(String expectedName, Function<SerfEvent.QueryReceived, @Nullable Bytes> handler) {
         return onEvent(event -> {
             if (!(event instanceof SerfEvent.QueryReceived query)
-                    || !query.name().equals(wanted)) return;
-            Bytes answer = answerer.apply(query);
-            if (answer != null) host.post(new SerfCommand.Respond(query.key(), answer));
+                    || !query.name().equals(expectedName)) return;
+            Bytes response = handler.apply(query);
+            if (response != null) host.post(new SerfCommand.Respond(query.key(), response));
         });
     }
 
@@ -228,13 +223,13 @@ public final class SerfNode implements AutoCloseable {
         void close();
     }
 
-    /** Time left until a deadline that an event or answer of this node names; negative if the deadline has passed. */
-    public Duration untilNanos(long deadlineNanos) {
+    /** Returns the time until a deadline from one of this node's events or results; negative if it has passed. */
+    public Duration timeUntil(long deadlineNanos) {
         return Duration.ofNanos(deadlineNanos - (System.nanoTime() - startNanos));
     }
 
     private void onEvent(Event event) {
-        if (event instanceof SerfEvent published) onSerfEvent(published); // others are in the counters
+        if (event instanceof SerfEvent published) onSerfEvent(published); // other events only feed the metrics
     }
 
     private void onSerfEvent(SerfEvent published) {
@@ -245,22 +240,22 @@ public final class SerfNode implements AutoCloseable {
             case SerfEvent.KeyringChanged(long change, List<Bytes> keys) ->
                 host.post(new SerfCommand.KeyringStored(change, store(keys)));
             case SerfEvent.QueryAcked(QueryKey key, String from) -> running(key).ifPresent(query -> query.ack(from));
-            case SerfEvent.QueryAnswered(QueryKey key, String from, Bytes payload) ->
+            case SerfEvent.QueryResponseReceived(QueryKey key, String from, Bytes payload) ->
                 running(key).ifPresent(query -> query.response(from, payload));
             case SerfEvent.QueryDone(QueryKey key) -> {
                 running(key).ifPresent(SerfQuery::end);
                 queries.remove(key.id());
             }
             default -> {
-                // for listeners alone
+                // only of interest to listeners
             }
         }
         for (Consumer<? super SerfEvent> listener : listeners) listener.accept(published);
-        List<MembershipEvent> meant = new ArrayList<>(1);
-        synchronized (dialect) {
-            dialect.translate(published, meant::add);
+        List<MembershipEvent> translated = new ArrayList<>(1);
+        synchronized (adapter) {
+            adapter.translate(published, translated::add);
         }
-        for (MembershipEvent event : meant)
+        for (MembershipEvent event : translated)
             for (Consumer<? super MembershipEvent> listener : membershipListeners) listener.accept(event);
     }
 
@@ -268,26 +263,26 @@ public final class SerfNode implements AutoCloseable {
         return Optional.ofNullable(queries.get(key.id()));
     }
 
-    /** Stores the keys, if there is a file for them. Returns null, or why that failed. */
+    /** Writes the keyring file, if one is configured. Returns an error or null. */
     private @Nullable String store(List<Bytes> keys) {
         try {
             if (keyring != null) keyring.write(keys);
             return null;
-        } catch (IOException failed) {
-            return "Failed to write keyring file: " + failed.getMessage();
+        } catch (IOException e) {
+            return "Failed to write keyring file: " + e.getMessage();
         }
     }
 
     private static <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof RuntimeException cause) throw cause;
-            throw failed;
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RuntimeException cause) throw cause;
+            throw e;
         }
     }
 
-    /** Stops at once, without an announcement, and frees the ports. */
+    /** Stops immediately, without a graceful leave, and releases the ports. */
     @Override
     public void close() {
         host.close();

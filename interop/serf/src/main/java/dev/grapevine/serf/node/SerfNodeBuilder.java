@@ -27,11 +27,10 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the settings of a {@link SerfNode}. Every setting has a default. Not thread-safe. */
+/** Builds a {@link SerfNode}. Every setting has a default. Not thread-safe. */
 public final class SerfNodeBuilder {
     public static final int DEFAULT_PORT = 7946;
 
-    private static final Path KERNEL = Path.of("/dev/urandom");
 
     private @Nullable String name;
     private Address bind = Address.ipv4(0, DEFAULT_PORT);
@@ -42,61 +41,59 @@ public final class SerfNodeBuilder {
     private @Nullable KeyringFile keyring;
     private @Nullable Path snapshot;
     private boolean rejoinAfterLeave;
-    private Consumer<String> complaints = complaint -> {};
-    private UnaryOperator<SerfSettings> more = settings -> settings;
+    private Consumer<String> onWarning = warning -> {};
+    private UnaryOperator<SerfSettings> customizer = settings -> settings;
     private final List<Consumer<? super SerfEvent>> listeners = new ArrayList<>();
 
     SerfNodeBuilder() {}
 
-    /** The node's name, unique in its cluster; by default this computer's. */
+    /** Sets the node name, which must be unique in the cluster. Defaults to the host name. */
     public SerfNodeBuilder name(String name) {
         this.name = name;
         return this;
     }
 
-    /**
-     * The address to listen on, with UDP and TCP; by default all IPv4 addresses and port 7946. Port 0 picks a free one.
-     */
+    /** Sets the UDP and TCP bind address. Defaults to all IPv4 addresses and port 7946; port 0 picks a free port. */
     public SerfNodeBuilder bind(Address bind) {
         this.bind = bind;
         return this;
     }
 
-    /** The address that other nodes use, if it is not the one we listen on; port 0 means the port we listen on. */
+    /** Sets the address advertised to other nodes if it differs from the bind address; port 0 means the bind port. */
     public SerfNodeBuilder advertise(Address advertise) {
         this.advertise = advertise;
         return this;
     }
 
-    /** Members to join when the node starts. Starting fails unless one of them answers. */
+    /** Sets the members to join at startup. Startup fails unless one of them responds. */
     public SerfNodeBuilder seeds(List<String> seeds) {
         this.seeds = List.copyOf(seeds);
         return this;
     }
 
-    /** The tags that other members see; at most 512 bytes encoded. */
+    /** Sets the node's tags; at most 512 bytes when encoded. */
     public SerfNodeBuilder tags(Map<String, String> tags) {
         this.tags = tags;
         return this;
     }
 
-    /** Turns encryption on, with keys of 16, 24 or 32 bytes. The first one encrypts. */
+    /** Enables encryption with keys of 16, 24 or 32 bytes. The first is the primary key. */
     public SerfNodeBuilder keys(List<Bytes> keys) {
         this.keys = List.copyOf(keys);
         return this;
     }
 
-    /** Turns encryption on, with the keys of a file. The file is rewritten when they change. */
+    /** Enables encryption with the keys in a file, which is rewritten when they change. */
     public SerfNodeBuilder keyring(Path file) {
         this.keyring = new KeyringFile(file);
         return this;
     }
 
     /**
-     * Keeps the living members and the newest event times in a file. After a restart the node finds its cluster again,
-     * and receives no event twice.
+     * Persists the alive members and the Lamport clocks in a file, so that a restarted node rejoins its cluster and
+     * does not receive events twice.
      *
-     * @param rejoinAfterLeave whether to return also after {@link SerfNode#leave}
+     * @param rejoinAfterLeave whether to rejoin even after {@link SerfNode#leave}
      */
     public SerfNodeBuilder snapshot(Path file, boolean rejoinAfterLeave) {
         this.snapshot = file;
@@ -104,38 +101,38 @@ public final class SerfNodeBuilder {
         return this;
     }
 
-    /** Receives a message when part of a file cannot be read or written. */
-    public SerfNodeBuilder complaints(Consumer<String> complaints) {
-        this.complaints = complaints;
+    /** Sets the handler for non-fatal errors in reading or writing the snapshot file. */
+    public SerfNodeBuilder onWarning(Consumer<String> onWarning) {
+        this.onWarning = onWarning;
         return this;
     }
 
-    /** Adds a listener that receives all events from the start; see {@link SerfNode#onEvent}. */
+    /** Adds a listener that receives all events from startup on; see {@link SerfNode#onEvent}. */
     public SerfNodeBuilder listener(Consumer<? super SerfEvent> listener) {
         listeners.add(listener);
         return this;
     }
 
-    /** Changes any other setting of the protocol. */
-    public SerfNodeBuilder settings(UnaryOperator<SerfSettings> more) {
-        this.more = more;
+    /** Customizes the remaining protocol settings. */
+    public SerfNodeBuilder settings(UnaryOperator<SerfSettings> customizer) {
+        this.customizer = customizer;
         return this;
     }
 
     /**
-     * This computer's name.
+     * Returns the host name.
      *
-     * @throws IllegalStateException if it has no name
+     * @throws IllegalStateException if it cannot be determined
      */
     public static String hostName() {
         try {
-            // Java knows the name only if a name server does, which is often not so in a container.
+            // InetAddress.getLocalHost() needs the name to resolve, which often fails in a container.
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
         } catch (IOException notLinux) {
             try {
                 return InetAddress.getLocalHost().getHostName();
             } catch (UnknownHostException unknown) {
-                throw new IllegalStateException("this computer has no name: give the node one", unknown);
+                throw new IllegalStateException("cannot determine the host name; set the node name explicitly", unknown);
             }
         }
     }
@@ -143,15 +140,15 @@ public final class SerfNodeBuilder {
     /**
      * Starts the node and joins the seeds.
      *
-     * @throws IOException if a file cannot be used, a port is taken, no address can be found to advertise, or no seed
-     *     answers
-     * @throws IllegalArgumentException if a setting breaks its limits
+     * @throws IOException if a file is unusable, a port is in use, there is no address to advertise, or no seed
+     *     responds
+     * @throws IllegalArgumentException if a setting is out of range
      */
     public SerfNode start() throws IOException {
-        List<Bytes> ring = keyring == null ? keys : keyring.read();
+        List<Bytes> effectiveKeys = keyring == null ? keys : keyring.read();
         if (keyring != null && !keys.isEmpty())
             throw new IllegalArgumentException("Encryption key not allowed while using a keyring");
-        SnapshotFile file = snapshot == null ? null : SnapshotFile.open(snapshot, rejoinAfterLeave, complaints);
+        SnapshotFile file = snapshot == null ? null : SnapshotFile.open(snapshot, rejoinAfterLeave, onWarning);
         Sockets sockets = null;
         SerfNode node;
         try {
@@ -160,13 +157,13 @@ public final class SerfNodeBuilder {
                             name == null ? hostName() : name, NodeAddress.of(advertised(sockets.address())))
                     .bindPort(sockets.address().port())
                     .tags(tags)
-                    .keys(ring)
+                    .keys(effectiveKeys)
                     .keyringStored(keyring != null);
             if (file != null) settings.snapshot(file.snapshot());
             Loop loop = Loop.start("serf-" + settings.name());
             try {
                 node = new SerfNode(
-                        more.apply(settings), loop, sockets, random(!ring.isEmpty()), file, keyring, listeners);
+                        customizer.apply(settings), loop, sockets, new SecureRandom(), file, keyring, listeners);
             } catch (RuntimeException e) {
                 loop.close();
                 throw e;
@@ -180,36 +177,21 @@ public final class SerfNodeBuilder {
         try {
             node.join(seeds, true).join();
             return node;
-        } catch (CompletionException failed) {
+        } catch (CompletionException e) {
             node.close();
-            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException(cause.getMessage(), cause);
         }
     }
 
-    /**
-     * A secure generator if there are keys, because it also makes nonces. Otherwise a faster one with a secret seed.
-     * That one needs no security providers, which are a tenth of what an agent loads at its start.
-     */
-    private static RandomGenerator random(boolean keys) {
-        if (keys) return new SecureRandom();
-        try (InputStream in = Files.newInputStream(KERNEL)) {
-            byte[] seed = in.readNBytes(Long.BYTES);
-            if (seed.length == Long.BYTES)
-                return new SplittableRandom(ByteBuffer.wrap(seed).getLong());
-        } catch (IOException none) {
-            // not every system has this file
-        }
-        return new SplittableRandom(new SecureRandom().nextLong());
-    }
 
     private Address advertised(Address bound) throws IOException {
         if (advertise != null) return advertise.port() == 0 ? advertise.withPort(bound.port()) : advertise;
         if (!bound.isWildcard()) return bound;
-        Address own = OwnAddress.choose(bound.port());
-        if (own == null)
+        Address selected = OwnAddress.choose(bound.port());
+        if (selected == null)
             throw new SocketException(
                     "Failed to get final advertise address: No private IP address found, and explicit IP not provided");
-        return own;
+        return selected;
     }
 }

@@ -8,39 +8,39 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A query that this node sent, with its acks and answers. Thread-safe. */
+/** A query sent by this node, with its acks and responses. Thread-safe. */
 public final class SerfQuery {
     /**
-     * The results of a query.
+     * The result of a query.
      *
-     * @param acks names of the nodes that received it, in order of arrival; empty unless acks were requested
-     * @param responses payload by node, in order of arrival; an empty answer is {@link Bytes#EMPTY}
+     * @param acks the nodes that acknowledged it, in order of arrival; empty unless acks were requested
+     * @param responses the payloads by node, in order of arrival; an empty response is {@link Bytes#EMPTY}
      */
-    public record Answers(List<String> acks, Map<String, Bytes> responses) {}
+    public record Result(List<String> acks, Map<String, Bytes> responses) {}
 
-    /** Receives each answer as it comes. Called in order, one at a time. */
+    /** Receives acks and responses as they arrive. Called in order, one at a time. */
     public interface Listener {
-        /** A node received the query. */
+        /** Called when a node acknowledges the query. */
         void onAck(String from);
 
-        /** A node answered. */
+        /** Called when a node responds. */
         void onResponse(String from, @Nullable Bytes payload);
 
-        /** The query's time is over. Nothing more follows. */
+        /** Called last, when the query times out. */
         void onDone();
     }
 
     private final Listener listener;
     private final List<String> acks = new ArrayList<>();
     private final Map<String, Bytes> responses = new LinkedHashMap<>();
-    private final CompletableFuture<Answers> done = new CompletableFuture<>();
+    private final CompletableFuture<Result> done = new CompletableFuture<>();
 
     SerfQuery(Listener listener) {
         this.listener = listener;
     }
 
-    /** All answers, once the time is over. */
-    public CompletableFuture<Answers> answers() {
+    /** Returns a future that completes with all acks and responses when the query times out. */
+    public CompletableFuture<Result> result() {
         return done.copy();
     }
 
@@ -59,19 +59,19 @@ public final class SerfQuery {
     }
 
     void end() {
-        Answers all;
+        Result result;
         synchronized (acks) {
-            all = new Answers(List.copyOf(acks), new LinkedHashMap<>(responses));
+            result = new Result(List.copyOf(acks), new LinkedHashMap<>(responses));
         }
         listener.onDone();
-        done.complete(all);
+        done.complete(result);
     }
 
-    void fail(Throwable why) {
-        done.completeExceptionally(why);
+    void fail(Throwable cause) {
+        done.completeExceptionally(cause);
     }
 
-    static Listener silent() {
+    static Listener noOpListener() {
         return new Listener() {
             @Override
             public void onAck(String from) {}

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Keeps a node's snapshot in a file. It reads the file once, then appends to it, and rewrites it when it has grown. The
- * reference agent reads what we write, and we read what it writes. Thread-safe.
+ * Stores a node's snapshot in Serf's file format. The file is read once, then appended to, and compacted when it grows
+ * too large. Thread-safe.
  *
  * <p>Source: hashicorp/serf, serf/snapshot.go.
  */
@@ -29,99 +29,99 @@ public final class SnapshotFile implements AutoCloseable {
 
     private final Path path;
     private final boolean rejoinAfterLeave;
-    private final Consumer<String> complaints;
+    private final Consumer<String> onWarning;
     private final Snapshot state;
-    private final StringBuilder waiting = new StringBuilder();
+    private final StringBuilder pending = new StringBuilder();
     private FileChannel channel;
     private long sizeBytes;
-    private boolean flushPlanned;
-    private boolean broken;
+    private boolean flushScheduled;
+    private boolean needsRewrite;
     private boolean closed;
 
-    private SnapshotFile(Path path, boolean rejoinAfterLeave, Consumer<String> complaints) throws IOException {
+    private SnapshotFile(Path path, boolean rejoinAfterLeave, Consumer<String> onWarning) throws IOException {
         this.path = path;
         this.rejoinAfterLeave = rejoinAfterLeave;
-        this.complaints = complaints;
+        this.onWarning = onWarning;
         this.channel = open(path);
         try {
             List<String> skipped = new ArrayList<>();
             String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
-            int whole = text.lastIndexOf('\n') + 1; // what follows was cut short by a crash
-            this.state = Snapshot.replay(text.substring(0, whole).lines().toList(), rejoinAfterLeave, skipped);
+            int completeLength = text.lastIndexOf('\n') + 1; // anything after this is a torn write
+            this.state = Snapshot.replay(text.substring(0, completeLength).lines().toList(), rejoinAfterLeave, skipped);
             this.sizeBytes = channel.size();
-            if (whole < text.length()) append("\n"); // the next line must not continue it
-            for (String line : skipped) complaints.accept(complaint(line));
+            if (completeLength < text.length()) append("\n"); // terminate the partial line
+            for (String line : skipped) onWarning.accept(parseWarning(line));
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
         }
     }
 
-    /** The error in a line, in the reference's words. */
-    private static String complaint(String line) {
+    /** Returns the warning for a line that could not be parsed. */
+    private static String parseWarning(String line) {
         if (line.startsWith("alive: ")) return "Failed to parse address: " + line;
         for (String clock : List.of("clock", "event-clock", "query-clock"))
             if (line.startsWith(clock + ": "))
-                return "Failed to convert " + clock.replace('-', ' ') + " time: strconv.ParseUint: parsing \""
-                        + line.substring(clock.length() + 2) + "\": invalid syntax";
+                return "Failed to convert " + clock.replace('-', ' ') + " time: not a number: " + line.substring(clock.length() + 2);
         return "Unrecognized snapshot line: " + line;
     }
 
     /**
-     * Opens a file, or creates it.
+     * Opens or creates a snapshot file.
      *
      * @param rejoinAfterLeave whether to ignore a graceful leave in the file
-     * @param complaints receives lines that cannot be read, and errors of later writes
+     * @param onWarning receives warnings about unparsable lines and failed writes
      * @throws IOException if the file cannot be read or written
      */
-    public static SnapshotFile open(Path path, boolean rejoinAfterLeave, Consumer<String> complaints)
+    public static SnapshotFile open(Path path, boolean rejoinAfterLeave, Consumer<String> onWarning)
             throws IOException {
-        return new SnapshotFile(path, rejoinAfterLeave, complaints);
+        return new SnapshotFile(path, rejoinAfterLeave, onWarning);
     }
 
-    /** The current state; an independent copy. */
+    /** Returns a copy of the current state. */
     public synchronized Snapshot snapshot() {
         Snapshot copy = new Snapshot();
         for (String line : state.compacted()) copy.apply(line, false);
         return copy;
     }
 
-    /** Adds a line. It is written within half a second, a leave at once. */
+    /** Appends a line. It is written within half a second; a leave is written and fsynced immediately. */
     public synchronized void add(String line) {
         if (closed) return;
         state.apply(line, rejoinAfterLeave);
-        waiting.append(line).append('\n');
+        pending.append(line).append('\n');
         if (line.equals("leave")) flush(true);
-        else plan(FLUSH_MILLIS);
+        else scheduleFlush(FLUSH_MILLIS);
     }
 
-    private void plan(long millis) {
-        if (flushPlanned) return;
-        flushPlanned = true;
+    private void scheduleFlush(long millis) {
+        if (flushScheduled) return;
+        flushScheduled = true;
         CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-                .execute(this::plannedFlush);
+                .execute(this::scheduledFlush);
     }
 
-    private synchronized void plannedFlush() {
-        flushPlanned = false;
+    private synchronized void scheduledFlush() {
+        flushScheduled = false;
         if (!closed) flush(false);
     }
 
     private void flush(boolean sync) {
         try {
-            String text = waiting.toString();
-            waiting.setLength(0);
-            if (!broken && !text.isEmpty()) append(text);
-            if (sync && !broken) channel.force(true);
-            long most = Math.max(
+            String text = pending.toString();
+            pending.setLength(0);
+            if (!needsRewrite && !text.isEmpty()) append(text);
+            if (sync && !needsRewrite) channel.force(true);
+            long compactThreshold = Math.max(
                     MIN_COMPACT_BYTES, COMPACT_BYTES_PER_NODE * state.alive().size());
-            if (broken || sizeBytes > most) compact();
-            broken = false;
-        } catch (IOException failed) {
-            if (!broken) complaints.accept("Failed to update snapshot, will reattempt: " + failed.getMessage());
-            // The file may end in half a line, but the state is complete: the file is rewritten as soon as possible.
-            broken = true;
-            plan(RETRY_MILLIS);
+            if (needsRewrite || sizeBytes > compactThreshold) compact();
+            needsRewrite = false;
+        } catch (IOException e) {
+            if (!needsRewrite) onWarning.accept("Failed to update snapshot, will reattempt: " + e.getMessage());
+            // The file may end in a partial line. The in-memory state is intact, so rewrite the file on the next
+            // attempt.
+            needsRewrite = true;
+            scheduleFlush(RETRY_MILLIS);
         }
     }
 
@@ -131,16 +131,16 @@ public final class SnapshotFile implements AutoCloseable {
     }
 
     private void compact() throws IOException {
-        Path fresh = path.resolveSibling(path.getFileName() + ".compact");
+        Path temporary = path.resolveSibling(path.getFileName() + ".compact");
         String text = String.join("\n", state.compacted()) + "\n";
         try (FileChannel out = FileChannel.open(
-                fresh, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
             while (bytes.hasRemaining()) out.write(bytes);
             out.force(true);
         }
         channel.close();
-        Files.move(fresh, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(temporary, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         channel = open(path);
         sizeBytes = channel.size();
     }
@@ -149,7 +149,7 @@ public final class SnapshotFile implements AutoCloseable {
         return FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    /** Writes all waiting lines to the disk and closes the file. */
+    /** Writes and fsyncs the pending lines, then closes the file. */
     @Override
     public synchronized void close() {
         if (closed) return;
@@ -157,8 +157,8 @@ public final class SnapshotFile implements AutoCloseable {
         closed = true;
         try {
             channel.close();
-        } catch (IOException failed) {
-            complaints.accept("Failed to close snapshot: " + failed.getMessage());
+        } catch (IOException e) {
+            onWarning.accept("Failed to close snapshot: " + e.getMessage());
         }
     }
 }

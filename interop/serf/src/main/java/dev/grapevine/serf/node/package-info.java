@@ -1,4 +1,4 @@
-/** A member of a Serf cluster on real sockets, with the files that survive a restart. */
+/** A Serf member on real sockets, with its snapshot and keyring files. */
 @NullMarked
 package dev.grapevine.serf.node;
 

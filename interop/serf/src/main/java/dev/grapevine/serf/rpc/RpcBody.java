@@ -1,46 +1,48 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.Place;
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
+import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The body that an agent sends after a header: the answer to a request, or a record of a stream. */
+/** The body that follows a response header: the response to a request, or a stream record. */
 public sealed interface RpcBody {
-    /** Answers {@link RpcRequest.Join}: how many of the addresses were reached. */
-    record Joined(long num) implements RpcBody {}
+    /** The response to {@link RpcRequest.Join}: the number of addresses reached. */
+    record Joined(@Signed long num) implements RpcBody {}
 
-    /** Answers {@link RpcRequest.Members} and {@link RpcRequest.MembersFiltered}. */
+    /** The response to {@link RpcRequest.Members} and {@link RpcRequest.MembersFiltered}. */
     record Members(List<RpcMember> members) implements RpcBody {}
 
     /**
-     * Answers the four key requests.
+     * The response to the four key requests.
      *
-     * @param messages notes by member, mostly errors
-     * @param keys key (base64) to the number of members that have it; null except for a listing
+     * @param messages messages by member, mostly errors
+     * @param keys the number of members that have each key (base64); null except when listing
      */
     record Keys(
             @Nullable Map<String, String> messages,
             @Nullable Map<String, Long> keys,
-            long numNodes,
-            long numErr,
-            long numResp)
+            @Signed long numNodes,
+            @Signed long numErr,
+            @Signed long numResp)
             implements RpcBody {}
 
-    /** Answers {@link RpcRequest.Stats}. */
+    /** The response to {@link RpcRequest.Stats}. */
     record Stats(Map<String, Map<String, String>> sections) implements RpcBody {}
 
-    /** Answers {@link RpcRequest.GetCoordinate}; {@code ok} says whether the member's coordinate is known. */
-    record Coordinate(Place coord, boolean ok) implements RpcBody {}
+    /** The response to {@link RpcRequest.GetCoordinate}; {@code ok} is false if the coordinate is unknown. */
+    record Coordinate(WireCoordinate coord, boolean ok) implements RpcBody {}
 
-    /** Record of a monitor: one line of the log, without its newline. */
+    /** A monitor record: one log line without its newline. */
     record Log(String log) implements RpcBody {}
 
-    /** Record of a stream: {@code event} is {@code member-join} and the like. */
+    /** A stream record for a member event such as {@code member-join}. */
     record MemberEvent(String event, List<RpcMember> members) implements RpcBody {}
 
-    /** Record of a stream: a user event. */
+    /** A stream record for a user event. */
     record UserEvent(
             String event, long lTime, String name, @Nullable Bytes payload, boolean coalesce) implements RpcBody {
         public UserEvent(long lTime, String name, @Nullable Bytes payload, boolean coalesce) {
@@ -48,10 +50,10 @@ public sealed interface RpcBody {
         }
     }
 
-    /** Record of a stream: a query, which {@link RpcRequest.Respond} answers by {@code id}. */
+    /** A stream record for a query; {@link RpcRequest.Respond} refers to it by {@code id}. */
     record QueryEvent(
             String event,
-            long id,
+            @Unsigned(32) long id,
             long lTime,
             String name,
             @Nullable Bytes payload) implements RpcBody {
@@ -60,22 +62,22 @@ public sealed interface RpcBody {
         }
     }
 
-    /** Record of a query that the client issued. */
+    /** A record about a query that the client sent. */
     record QueryRecord(String type, String from, @Nullable Bytes payload) implements RpcBody {
         /** {@code type} of an acknowledgement. */
         public static final String ACK = "ack";
 
-        /** {@code type} of an answer. */
+        /** {@code type} of a response. */
         public static final String RESPONSE = "response";
 
         /** {@code type} of the last record. */
         public static final String DONE = "done";
 
         /**
-         * Whether no more records follow. Between the end of a query and its timer, the reference sends endless records
-         * without a sender. Its client takes them for the end too.
+         * Returns whether this is the last record. Between a query's end and its timer, Serf sends an unbounded number
+         * of records without a sender; its own client also treats these as the end.
          */
-        public boolean ends() {
+        public boolean isLast() {
             return type.equals(DONE) || from.isEmpty();
         }
     }

@@ -1,11 +1,11 @@
 package dev.grapevine.serf.rpc;
 
 import dev.grapevine.serf.msgpack.MsgPackReader;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The RPC commands by name, with the types of their requests and answers. */
+/** The RPC commands with their request and response types. */
 public enum RpcCommand {
     HANDSHAKE(RpcRequest.Handshake.class, null),
     AUTH(RpcRequest.Auth.class, null),
@@ -29,15 +29,15 @@ public enum RpcCommand {
     GET_COORDINATE(RpcRequest.GetCoordinate.class, RpcBody.Coordinate.class);
 
     private final Class<? extends RpcRequest> request;
-    private final @Nullable Class<? extends RpcBody> answer;
+    private final @Nullable Class<? extends RpcBody> response;
 
-    RpcCommand(Class<? extends RpcRequest> request, @Nullable Class<? extends RpcBody> answer) {
+    RpcCommand(Class<? extends RpcRequest> request, @Nullable Class<? extends RpcBody> response) {
         this.request = request;
-        this.answer = answer;
+        this.response = response;
     }
 
-    /** The command with this name, or null. */
-    public static @Nullable RpcCommand named(String wireName) {
+    /** Returns the command with this name, or null. */
+    public static @Nullable RpcCommand fromWireName(String wireName) {
         for (RpcCommand command : values()) if (command.wireName().equals(wireName)) return command;
         return null;
     }
@@ -51,27 +51,27 @@ public enum RpcCommand {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Whether a body follows the request's header. */
-    public boolean asksWithBody() {
+    /** Returns whether a body follows the request header. */
+    public boolean hasRequestBody() {
         return request.getRecordComponents().length > 0;
     }
 
     /**
-     * Whether a body follows the answer's header. Clients then wait for the body even after an error, except
-     * {@link RpcFrames#AUTH_REQUIRED}.
+     * Returns whether a body follows the response header. Clients expect it even after an error, except for {@link
+     * RpcFrames#AUTH_REQUIRED}.
      */
-    public boolean answersWithBody() {
-        return answer != null;
+    public boolean hasResponseBody() {
+        return response != null;
     }
 
-    /** Reads what follows the header of a request. */
-    public RpcRequest request(MsgPackReader in) {
-        return asksWithBody() ? Records.read(request, in) : Records.empty(request);
+    /** Reads the body of a request. */
+    public RpcRequest readRequest(MsgPackReader in) {
+        return hasRequestBody() ? RecordCodec.read(request, in) : RecordCodec.empty(request);
     }
 
-    /** Reads what follows the header of an answer that has a body. */
-    public RpcBody answer(MsgPackReader in) {
-        if (answer == null) throw new IllegalStateException(this + " is answered without a body");
-        return answer == RpcBody.Stats.class ? RpcFrames.stats(in) : Records.read(answer, in);
+    /** Reads the body of a response. */
+    public RpcBody readResponse(MsgPackReader in) {
+        if (response == null) throw new IllegalStateException(this + " has no response body");
+        return response == RpcBody.Stats.class ? RpcFrames.stats(in) : RecordCodec.read(response, in);
     }
 }

@@ -1,17 +1,18 @@
 package dev.grapevine.serf.rpc;
 
+import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member as the RPC shows it: a map of eleven keys.
+ * A member in the RPC protocol: a map with eleven keys.
  *
- * @param addr four or sixteen bytes
+ * @param addr 4 or 16 bytes
  * @param port {@code 0..65535}
  * @param status {@code none}, {@code alive}, {@code leaving}, {@code left} or {@code failed}
- * @param protocolMin memberlist's protocol versions, {@code 0..255} each
- * @param delegateMin Serf's protocol versions, {@code 0..255} each
+ * @param protocolMin memberlist's protocol versions, each {@code 0..255}
+ * @param delegateMin Serf's protocol versions, each {@code 0..255}
  */
 public record RpcMember(
         String name,
@@ -19,9 +20,9 @@ public record RpcMember(
         int port,
         @Nullable Map<String, String> tags,
         String status,
-        int protocolMin,
-        int protocolMax,
-        int protocolCur,
-        int delegateMin,
-        int delegateMax,
-        int delegateCur) {}
+        @Unsigned(8) int protocolMin,
+        @Unsigned(8) int protocolMax,
+        @Unsigned(8) int protocolCur,
+        @Unsigned(8) int delegateMin,
+        @Unsigned(8) int delegateMax,
+        @Unsigned(8) int delegateCur) {}

@@ -1,27 +1,29 @@
 package dev.grapevine.serf.rpc;
 
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of a client to an agent. Lists, maps and payloads are null for nil on the wire, which means the same as
- * empty except for a payload.
+ * The requests from a client to an agent. A nil list, map or payload is decoded as null, which means the same as empty
+ * except for a payload.
  *
  * <p>Source: hashicorp/serf, cmd/serf/command/agent/ipc.go.
  */
 public sealed interface RpcRequest {
     /** Must come first; the only version is 1. */
-    record Handshake(long version) implements RpcRequest {}
+    record Handshake(@Signed long version) implements RpcRequest {}
 
     /** Sends the shared secret. */
     record Auth(String authKey) implements RpcRequest {}
 
-    /** Sends a user event; {@code coalesce} lets receivers keep only the latest of a name. */
+    /** Sends a user event; {@code coalesce} lets receivers keep only the latest one with that name. */
     record Event(String name, @Nullable Bytes payload, boolean coalesce) implements RpcRequest {}
 
-    /** Moves a failed member to left; {@code prune} forgets it altogether. */
+    /** Marks a failed member as left; {@code prune} also removes it from the list. */
     record ForceLeave(String node, boolean prune) implements RpcRequest {}
 
     /** Joins through any of {@code existing}; {@code replay} requests old user events too. */
@@ -29,23 +31,25 @@ public sealed interface RpcRequest {
 
     record Members() implements RpcRequest {}
 
-    /** Members whose name, status and tags match regular expressions; an empty one matches anything. */
+    /**
+     * Lists the members whose name, status and tags match regular expressions; an empty expression matches anything.
+     */
     record MembersFiltered(@Nullable Map<String, String> tags, String status, String name) implements RpcRequest {}
 
     /** Changes the agent's own tags: deletes first, then sets. */
     record Tags(
             @Nullable Map<String, String> tags, @Nullable List<String> deleteTags) implements RpcRequest {}
 
-    /** Streams events that pass a comma-separated filter. */
+    /** Streams the events that match a comma-separated filter. */
     record Stream(String type) implements RpcRequest {}
 
-    /** Streams log lines of at least a level. */
+    /** Streams the log lines at or above a level. */
     record Monitor(String logLevel) implements RpcRequest {}
 
     /** Ends the stream or monitor that was started with the sequence number {@code stop}. */
     record Stop(long stop) implements RpcRequest {}
 
-    /** Leaves the cluster and ends the agent. */
+    /** Leaves the cluster and shuts the agent down. */
     record Leave() implements RpcRequest {}
 
     /**
@@ -58,30 +62,30 @@ public sealed interface RpcRequest {
             @Nullable List<String> filterNodes,
             @Nullable Map<String, String> filterTags,
             boolean requestAck,
-            int relayFactor,
-            long timeoutNanos,
+            @Unsigned(8) int relayFactor,
+            @Signed long timeoutNanos,
             String name,
             @Nullable Bytes payload)
             implements RpcRequest {}
 
-    /** Answers a query seen on a stream; {@code id} is the one in its record. */
-    record Respond(long id, @Nullable Bytes payload) implements RpcRequest {}
+    /** Responds to a query received on a stream; {@code id} comes from its record. */
+    record Respond(@Unsigned(32) long id, @Nullable Bytes payload) implements RpcRequest {}
 
-    /** Adds a key (base64) to every member's ring. */
+    /** Adds a key (base64) to every member's keyring. */
     record InstallKey(String key) implements RpcRequest {}
 
-    /** Makes an installed key (base64) the primary one everywhere. */
+    /** Makes an installed key (base64) the primary key on every member. */
     record UseKey(String key) implements RpcRequest {}
 
-    /** Removes a key (base64) everywhere. */
+    /** Removes a key (base64) from every member. */
     record RemoveKey(String key) implements RpcRequest {}
 
-    /** Counts the keys of all members. */
+    /** Lists the keys of all members. */
     record ListKeys() implements RpcRequest {}
 
-    /** Figures for an operator. */
+    /** Returns the agent's statistics. */
     record Stats() implements RpcRequest {}
 
-    /** The last known network coordinate of a member. */
+    /** Returns the last known network coordinate of a member. */
     record GetCoordinate(String node) implements RpcRequest {}
 }

@@ -1,4 +1,4 @@
-/** The agent's RPC protocol (IPC version 1): requests, answers and streamed records, and their bytes. No sockets. */
+/** The messages and encoding of the Serf agent's RPC protocol (IPC version 1). No I/O. */
 @NullMarked
 package dev.grapevine.serf.rpc;
 

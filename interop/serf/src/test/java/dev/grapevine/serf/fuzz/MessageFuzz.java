@@ -16,7 +16,7 @@ public final class MessageFuzz {
         } catch (MalformedMessageException refused) {
             return;
         }
-        SerfMessage again = SerfMessage.decode(message.encoded());
+        SerfMessage again = SerfMessage.decode(message.encode());
         if (!again.equals(message)) throw new IllegalStateException(message + " became " + again);
     }
 }

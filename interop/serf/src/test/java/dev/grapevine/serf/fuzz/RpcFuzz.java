@@ -1,11 +1,11 @@
 package dev.grapevine.serf.fuzz;
 
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import dev.grapevine.serf.rpc.RpcCommand;
 import dev.grapevine.serf.rpc.RpcFrames;
 import dev.grapevine.serf.rpc.RpcRequest;
@@ -20,21 +20,21 @@ public final class RpcFuzz {
         RpcRequest request;
         RpcFrames.Request header;
         try {
-            header = Records.read(RpcFrames.Request.class, in);
-            RpcCommand command = RpcCommand.named(header.command());
+            header = RecordCodec.read(RpcFrames.Request.class, in);
+            RpcCommand command = RpcCommand.fromWireName(header.command());
             if (command == null) return;
-            request = command.request(in);
+            request = command.readRequest(in);
         } catch (MalformedMessageException refused) {
             return;
         }
-        MsgPackWriter out = new MsgPackWriter(Dialect.MODERN);
+        MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
         RpcFrames.write(request, header.seq(), out);
         MsgPackReader again = new MsgPackReader(out.toBytes());
-        RpcFrames.Request headerAgain = Records.read(RpcFrames.Request.class, again);
-        RpcCommand command = RpcCommand.named(headerAgain.command());
+        RpcFrames.Request headerAgain = RecordCodec.read(RpcFrames.Request.class, again);
+        RpcCommand command = RpcCommand.fromWireName(headerAgain.command());
         if (command == null || !headerAgain.equals(header))
             throw new IllegalStateException(header + " became " + headerAgain);
-        RpcRequest requestAgain = command.request(again);
+        RpcRequest requestAgain = command.readRequest(again);
         if (!requestAgain.equals(request)) throw new IllegalStateException(request + " became " + requestAgain);
     }
 }

@@ -3,7 +3,7 @@ package dev.grapevine.serf.memberlist;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,19 +23,19 @@ class CompressedErrorTest {
 
     @Test
     void anErrorCompressedAndEncryptedIsWrittenAsTheReferenceDoes() throws IOException {
-        MsgPackWriter plain = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter plain = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(new Message.Err("Encryption is configured but remote state is not encrypted"), plain);
         byte[] bytes = plain.toBytes().array();
-        MsgPackWriter compressed = new MsgPackWriter(Dialect.GOSSIP);
+        MsgPackWriter compressed = new MsgPackWriter(Encoding.GOSSIP);
         PacketCodec.writeCompressed(compressed, new Lzw().compress(bytes, 0, bytes.length));
         assertThat(compressed.size()).isGreaterThan(bytes.length);
 
-        byte[] header = StreamCodec.header(Sealer.sealedBytes(1, compressed.size()));
-        Sealer sealer = new Sealer(
+        byte[] header = StreamCodec.header(Encryptor.encryptedSize(1, compressed.size()));
+        Encryptor sealer = new Encryptor(
                 new Keyring(List.of(KEY)),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(1));
-        byte[] sealed = sealer.seal(1, compressed.toBytes().array(), header, NONCE.array());
-        MsgPackWriter whole = new MsgPackWriter(Dialect.GOSSIP);
+        byte[] sealed = sealer.encrypt(1, compressed.toBytes().array(), header, NONCE.array());
+        MsgPackWriter whole = new MsgPackWriter(Encoding.GOSSIP);
         whole.raw(header, 0, header.length).raw(sealed, 0, sealed.length);
         assertThat(whole.toBytes().toHex())
                 .isEqualTo(Files.readString(Path.of(VECTOR)).replaceAll("\\s", ""));

@@ -57,17 +57,17 @@ class SerfNodeTest {
                 SerfNode joiner = joined("joiner", seed)) {
             seed.onMembersChanged(changes::add);
             joiner.onUserEvent("deploy", events::add);
-            joiner.onQuery("load", query -> Bytes.utf8("0.5 for " + query.sourceNode() + query.text()));
+            joiner.onQuery("load", query -> Bytes.utf8("0.5 for " + query.sourceNode() + query.asString()));
             assertThat(joiner.members()).extracting(SerfMember::name).containsExactlyInAnyOrder("seed", "joiner");
             seed.sendUserEvent("deploy", Bytes.utf8("v2")).join();
-            assertThat(next(events).text()).isEqualTo("v2");
-            SerfQuery.Answers answers = seed.ask("load", null).join();
+            assertThat(next(events).asString()).isEqualTo("v2");
+            SerfQuery.Result answers = seed.query("load", null).join();
             assertThat(answers.responses()).containsExactly(Map.entry("joiner", Bytes.utf8("0.5 for seed")));
             assertThat(answers.acks()).isEmpty();
             joiner.setTags(Map.of("dc", "1")).join();
             joiner.leave().join();
             SerfEvent.MembersChanged change = next(changes);
-            while (change.change() != SerfEvent.Change.LEAVE) change = next(changes);
+            while (change.change() != SerfEvent.MemberEventType.LEAVE) change = next(changes);
             assertThat(change.members().getFirst().member().name()).isEqualTo("joiner");
             assertThat(change.members().getFirst().member().status()).isEqualTo(MemberStatus.LEFT);
         }
@@ -125,8 +125,8 @@ class SerfNodeTest {
             for (int i = 0; i < 10; i++) {
                 long timeoutNanos = i == 0 ? 2_000_000_000L : 200_000_000L; // the first one also loads the classes
                 var query = new SerfCommand.Query("q", null, List.of(), Map.of(), true, 0, timeoutNanos);
-                SerfQuery running = alone.query(query, SerfQuery.silent()).join();
-                assertThat(running.answers().join().acks()).containsExactly("alone");
+                SerfQuery running = alone.query(query, SerfQuery.noOpListener()).join();
+                assertThat(running.result().join().acks()).containsExactly("alone");
             }
         }
     }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -56,22 +56,22 @@ class RpcVectorsTest {
             JsonNode message = messages.get(unit++);
             Bytes bytes = Bytes.hex(line.substring(2).strip());
             MsgPackReader in = new MsgPackReader(bytes);
-            MsgPackWriter out = new MsgPackWriter(Dialect.MODERN);
+            MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
             if (line.startsWith(">")) {
                 assertThat(message.get("dir").asString()).isEqualTo("request");
-                RpcFrames.Request header = Records.read(RpcFrames.Request.class, in);
+                RpcFrames.Request header = RecordCodec.read(RpcFrames.Request.class, in);
                 assertThat(header.command())
                         .isEqualTo(message.get("header").get("Command").asString());
                 assertThat(header.seq())
                         .isEqualTo(message.get("header").get("Seq").asLong());
-                RpcCommand command = RpcCommand.named(header.command());
+                RpcCommand command = RpcCommand.fromWireName(header.command());
                 assertThat(command).isNotNull();
                 commands.put(header.seq(), command);
-                RpcRequest request = command.request(in);
+                RpcRequest request = command.readRequest(in);
                 RpcFrames.write(request, header.seq(), out);
-                assertThat(command.asksWithBody()).isEqualTo(message.has("body"));
+                assertThat(command.hasRequestBody()).isEqualTo(message.has("body"));
             } else {
-                RpcFrames.Response header = Records.read(RpcFrames.Response.class, in);
+                RpcFrames.Response header = RecordCodec.read(RpcFrames.Response.class, in);
                 assertThat(header.error())
                         .isEqualTo(message.get("header").get("Error").asString());
                 RpcCommand command = commands.get(header.seq());
@@ -88,9 +88,9 @@ class RpcVectorsTest {
     private static RpcBody bodyOf(RpcCommand command, MsgPackReader in) {
         return switch (command) {
             case STREAM -> RpcFrames.event(in);
-            case MONITOR -> Records.read(RpcBody.Log.class, in);
-            case QUERY -> Records.read(RpcBody.QueryRecord.class, in);
-            default -> command.answer(in);
+            case MONITOR -> RecordCodec.read(RpcBody.Log.class, in);
+            case QUERY -> RecordCodec.read(RpcBody.QueryRecord.class, in);
+            default -> command.readResponse(in);
         };
     }
 
@@ -111,9 +111,9 @@ class RpcVectorsTest {
                 MsgPackReader in = new MsgPackReader(Bytes.of(bytes, 0, length));
                 int have = length;
                 assertThatThrownBy(() -> {
-                            RpcCommand command = RpcCommand.named(
-                                    Records.read(RpcFrames.Request.class, in).command());
-                            command.request(in);
+                            RpcCommand command = RpcCommand.fromWireName(
+                                    RecordCodec.read(RpcFrames.Request.class, in).command());
+                            command.readRequest(in);
                         })
                         .isInstanceOfSatisfying(MalformedMessageException.class, thrown -> {
                             assertThat(thrown.isTruncated()).isTrue();
@@ -139,9 +139,9 @@ class RpcVectorsTest {
             if (random.nextInt(8) == 0) bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
             try {
                 MsgPackReader in = new MsgPackReader(Bytes.of(bytes));
-                RpcCommand command = RpcCommand.named(
-                        Records.read(RpcFrames.Request.class, in).command());
-                if (command != null) command.request(in);
+                RpcCommand command = RpcCommand.fromWireName(
+                        RecordCodec.read(RpcFrames.Request.class, in).command());
+                if (command != null) command.readRequest(in);
             } catch (MalformedMessageException e) {
                 refused++;
             } catch (RuntimeException e) {

@@ -2,34 +2,34 @@ package dev.grapevine.serf;
 
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.serf.msgpack.Dialect;
+import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
-import dev.grapevine.serf.msgpack.Records;
+import dev.grapevine.serf.msgpack.RecordCodec;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network coordinate on the wire, in seconds. Acks of direct pings carry it behind a byte 1. Source: hashicorp/serf,
- * serf/ping_delegate.go.
+ * The wire form of a network coordinate, in seconds. The ack of a direct ping carries it after a version byte of 1.
+ * Source: hashicorp/serf, serf/ping_delegate.go.
  *
- * @param vec null if no coordinate is known
+ * @param vec null if the coordinate is unknown
  */
-public record Place(
+public record WireCoordinate(
         double adjustment,
         double error,
         double height,
         @Nullable List<Double> vec) {
     private static final int VERSION = 1;
 
-    public static Place of(Coordinate coordinate) {
+    public static WireCoordinate of(Coordinate coordinate) {
         List<Double> vec = Arrays.stream(coordinate.vec()).boxed().toList();
-        return new Place(coordinate.adjustment(), coordinate.error(), coordinate.height(), vec);
+        return new WireCoordinate(coordinate.adjustment(), coordinate.error(), coordinate.height(), vec);
     }
 
-    /** The coordinate; null if there is no valid one. */
+    /** Returns the coordinate, or null if it is missing or invalid. */
     public @Nullable Coordinate coordinate() {
         if (vec == null) return null;
         double[] axes = vec.stream().mapToDouble(Double::doubleValue).toArray();
@@ -38,18 +38,18 @@ public record Place(
     }
 
     /**
-     * The payload of an ack. Its numbers have four bytes: their error of 10^-7 is far below that of any measurement.
+     * Encodes the ack payload. Uses 32-bit floats, whose relative error of 10^-7 is far below the measurement noise.
      */
     Bytes payload() {
-        return Records.write(this, new MsgPackWriter(Dialect.GOSSIP_SHORT).octet(VERSION))
+        return RecordCodec.write(this, new MsgPackWriter(Encoding.GOSSIP_FLOAT32).octet(VERSION))
                 .toBytes();
     }
 
-    /** The coordinate in the payload of an ack; null if there is no valid one. */
+    /** Decodes the coordinate in an ack payload; returns null if it is missing or invalid. */
     public static @Nullable Coordinate read(@Nullable Bytes payload) {
         if (payload == null || payload.size() == 0 || payload.at(0) != VERSION) return null;
         try {
-            return Records.read(Place.class, new MsgPackReader(payload.from(1))).coordinate();
+            return RecordCodec.read(WireCoordinate.class, new MsgPackReader(payload.slice(1))).coordinate();
         } catch (MalformedMessageException e) {
             return null;
         }

@@ -8,61 +8,59 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Sends and receives user events, and repeats recent ones to nodes that join. Source: hashicorp/serf, serf/serf.go,
+ * Sends and receives user events, and buffers recent ones for push/pull. Source: hashicorp/serf, serf/serf.go,
  * UserEvent.
  */
-final class UserEvents {
+final class UserEventHandler {
     private static final int MAX_STREAMS = 8;
 
     private final SerfContext context;
-    private final EventWindow<PushPullState.Recorded> window = new EventWindow<>();
-    private final Deque<Runnable> waiting = new ArrayDeque<>();
-    private int streams;
+    private final EventWindow<PushPullState.BufferedEvent> window = new EventWindow<>();
+    private final Deque<Runnable> pendingSends = new ArrayDeque<>();
+    private int activeStreams;
     private long minTime;
 
-    UserEvents(SerfContext context) {
+    UserEventHandler(SerfContext context) {
         this.context = context;
-        long before = context.settings.snapshot.eventClock();
-        this.minTime = before == 0 ? 0 : before + 1;
+        long snapshotTime = context.settings.snapshot.eventClock();
+        this.minTime = snapshotTime == 0 ? 0 : snapshotTime + 1;
     }
 
-    /** Drops events from before {@code lTime} from now on. */
+    /** Ignores events older than {@code lTime} from now on. */
     void ignoreBefore(long lTime) {
         minTime = Math.max(minTime, lTime);
     }
 
     void send(long id, SerfCommand.SendUserEvent command) {
         int limit = context.settings.userEventSizeLimit;
-        int plain = command.name().getBytes(StandardCharsets.UTF_8).length
+        int rawSize = command.name().getBytes(StandardCharsets.UTF_8).length
                 + (command.payload() == null ? 0 : command.payload().size());
-        if (plain > limit) {
-            context.refuse(id, "user event exceeds configured limit of " + limit + " bytes before encoding");
+        if (rawSize > limit) {
+            context.reject(id, "user event exceeds configured limit of " + limit + " bytes before encoding");
             return;
         }
         long lTime = context.eventClock.time();
         SerfMessage.UserEvent event =
                 new SerfMessage.UserEvent(lTime, command.name(), command.payload(), command.coalesce());
-        Bytes encoded = event.encoded();
+        Bytes encoded = event.encode();
         if (encoded.size() > limit) {
-            context.refuse(id, "encoded user event exceeds configured limit of " + limit + " bytes after encoding");
+            context.reject(id, "encoded user event exceeds configured limit of " + limit + " bytes after encoding");
             return;
         }
         context.eventClock.increment();
         receive(event);
         if (encoded.size() <= context.memberlist.maxUserBytes()) context.eventQueue.add(encoded, null, null);
-        else sendByStream(encoded);
-        context.answer(id, lTime);
+        else sendOverTcp(encoded);
+        context.complete(id, lTime);
     }
 
-    /**
-     * Sends an event that fits into no packet to each member over a stream. In the gossip queue it would wait for ever.
-     */
-    private void sendByStream(Bytes encoded) {
+    /** Sends an event that is too large for a packet to each member over TCP. It would never leave the gossip queue. */
+    private void sendOverTcp(Bytes encoded) {
         List<MemberTable.Entry> others = new ArrayList<>(context.members.all());
         for (MemberTable.Entry entry : others) {
             if (entry.status != MemberStatus.ALIVE || context.isSelf(entry.name)) continue;
-            waiting.add(() -> context.exchanger.user(entry.address.address(), encoded, error -> {
-                streams--;
+            pendingSends.add(() -> context.streams.sendReliable(entry.address.address(), encoded, error -> {
+                activeStreams--;
                 if (error != null)
                     context.warn("failed to send a user event of " + encoded.size() + " bytes to " + entry.name + ": "
                             + error);
@@ -73,30 +71,30 @@ final class UserEvents {
     }
 
     private void nextStream() {
-        while (streams < MAX_STREAMS) {
-            Runnable next = waiting.poll();
+        while (activeStreams < MAX_STREAMS) {
+            Runnable next = pendingSends.poll();
             if (next == null) return;
-            streams++;
+            activeStreams++;
             next.run();
         }
     }
 
-    /** Handles an event. Returns whether to pass it on. */
+    /** Handles an event and returns whether to rebroadcast it. */
     boolean receive(SerfMessage.UserEvent event) {
-        if (!LamportClock.isSane(event.lTime())) return false;
+        if (!LamportClock.isValid(event.lTime())) return false;
         context.eventClock.witness(event.lTime());
         if (event.lTime() < minTime) return false;
-        // Serf 0.9 omits an empty payload, so an empty payload equals none.
+        // Serf 0.9 omits an empty payload, so treat empty and absent as equal.
         Bytes payload = event.payload() == null || event.payload().size() == 0 ? null : event.payload();
-        PushPullState.Recorded recorded = new PushPullState.Recorded(event.name(), payload);
-        if (!window.add(event.lTime(), context.eventClock.time(), recorded)) return false;
-        context.snapshot.onEvent(event.lTime());
-        context.coalescer.user(
+        PushPullState.BufferedEvent buffered = new PushPullState.BufferedEvent(event.name(), payload);
+        if (!window.add(event.lTime(), context.eventClock.time(), buffered)) return false;
+        context.snapshotter.onEvent(event.lTime());
+        context.coalescer.onUserEvent(
                 new SerfEvent.UserEventReceived(event.lTime(), event.name(), event.payload(), event.cc()));
         return true;
     }
 
-    /** The used slots only. The reference also sends its 500 empty ones, which nobody needs. */
+    /** Returns the non-empty slots. Serf also sends the empty ones, which receivers do not need. */
     List<PushPullState.Slot> slots() {
         List<PushPullState.Slot> slots = new ArrayList<>();
         window.forEach((lTime, seen) -> slots.add(new PushPullState.Slot(lTime, List.copyOf(seen))));

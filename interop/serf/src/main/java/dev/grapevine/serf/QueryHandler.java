@@ -14,16 +14,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends, forwards, answers and relays queries. Source: hashicorp/serf, serf/query.go and serf/serf.go, Query,
- * handleQuery.
+ * Sends and receives queries, and sends and relays their responses. Source: hashicorp/serf, serf/query.go and
+ * serf/serf.go, Query, handleQuery.
  */
-final class Queries {
-    /** Limit for queries of other nodes that may still be answered. */
-    private static final int MAX_ANSWERABLE = 4096;
+final class QueryHandler {
+    /** Limit on received queries that are waiting for a response. */
+    private static final int MAX_INBOUND = 4096;
 
     private static final long MAX_TIMEOUT_NANOS = 24L * 3600 * 1_000_000_000L;
 
-    /** Receives the answers to a query of ours. */
+    /** Receives the acks and responses to a query sent by this node. */
     interface Listener {
         default void onAck(QueryKey key, String from) {}
 
@@ -32,44 +32,44 @@ final class Queries {
         void onDone(QueryKey key);
     }
 
-    private record Asked(Bytes message, Listener listener, Set<String> acks, Set<String> responses) {}
+    private record OutboundQuery(Bytes message, Listener listener, Set<String> acks, Set<String> responses) {}
 
     private final SerfContext context;
-    private final Map<QueryKey, Asked> asked = new LinkedHashMap<>();
-    private final Map<QueryKey, SerfMessage.Query> answerable = new LinkedHashMap<>();
-    private final Set<QueryKey> answered = new LinkedHashSet<>();
+    private final Map<QueryKey, OutboundQuery> outbound = new LinkedHashMap<>();
+    private final Map<QueryKey, SerfMessage.Query> inbound = new LinkedHashMap<>();
+    private final Set<QueryKey> responded = new LinkedHashSet<>();
     private final EventWindow<Long> window = new EventWindow<>();
     private final Map<String, Re2> expressions = new LinkedHashMap<>();
     private final long minTime;
 
-    Queries(SerfContext context) {
+    QueryHandler(SerfContext context) {
         this.context = context;
-        long before = context.settings.snapshot.queryClock();
-        this.minTime = before == 0 ? 0 : before + 1;
+        long snapshotTime = context.settings.snapshot.queryClock();
+        this.minTime = snapshotTime == 0 ? 0 : snapshotTime + 1;
     }
 
-    /** How long answers are collected by default, nanoseconds. */
+    /** Returns the default query timeout for the current cluster size. */
     long defaultTimeoutNanos() {
-        int living = 0;
+        int live = 0;
         for (Node node : context.nodes.all())
-            if (node.state == PushPull.State.ALIVE || node.state == PushPull.State.SUSPECT) living++;
-        return context.settings.timings.gossipNanos() * 16 * (long) Math.ceil(Math.log10(living + 1.0));
+            if (node.state == PushPull.State.ALIVE || node.state == PushPull.State.SUSPECT) live++;
+        return context.settings.timings.gossipNanos() * 16 * (long) Math.ceil(Math.log10(live + 1.0));
     }
 
-    /** Sends a query. Returns null, or why it cannot be sent. {@code started} receives the key first. */
+    /** Sends a query and returns null, or returns an error. {@code onStarted} receives the key before any response. */
     @Nullable
-    String ask(SerfCommand.Query query, Listener listener, Consumer<QueryKey> started) {
+    String send(SerfCommand.Query query, Listener listener, Consumer<QueryKey> onStarted) {
         if (context.settings.protocol < 4) return "Feature not supported";
         List<Bytes> filters = new ArrayList<>();
-        if (!query.filterNodes().isEmpty()) filters.add(new QueryFilter.Nodes(query.filterNodes()).encoded());
-        query.filterTags().forEach((tag, expr) -> filters.add(new QueryFilter.Tag(tag, expr).encoded()));
+        if (!query.filterNodes().isEmpty()) filters.add(new QueryFilter.Nodes(query.filterNodes()).encode());
+        query.filterTags().forEach((tag, expr) -> filters.add(new QueryFilter.Tag(tag, expr).encode()));
         long timeout = query.timeoutNanos() > 0 ? query.timeoutNanos() : defaultTimeoutNanos();
-        NodeAddress own = context.settings.address;
+        NodeAddress local = context.settings.address;
         SerfMessage.Query message = new SerfMessage.Query(
                 context.queryClock.time(),
                 query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE),
-                own.ip(),
-                own.port(),
+                local.ip(),
+                local.port(),
                 context.settings.name,
                 filters.isEmpty() ? null : filters,
                 query.requestAck() ? SerfMessage.QUERY_FLAG_ACK : 0,
@@ -77,26 +77,26 @@ final class Queries {
                 timeout,
                 query.name(),
                 query.payload());
-        Bytes encoded = message.encoded();
+        Bytes encoded = message.encode();
         int limit = context.settings.querySizeLimit;
         if (encoded.size() > limit) return "query exceeds limit of " + limit + " bytes";
         QueryKey key = new QueryKey(message.lTime(), message.id());
-        asked.put(key, new Asked(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
+        outbound.put(key, new OutboundQuery(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
         context.timers.set(new Timer.QueryEnd(key), context.now() + timeout);
-        started.accept(key);
+        onStarted.accept(key);
         receive(message, false);
         context.queryQueue.add(encoded, null, null);
         return null;
     }
 
-    void ended(QueryKey key) {
-        Asked query = asked.remove(key);
+    void onTimeout(QueryKey key) {
+        OutboundQuery query = outbound.remove(key);
         if (query != null) query.listener.onDone(key);
     }
 
-    /** Sends the query again, directly, to each member that has not answered: gossip misses a member now and then. */
-    void remind(QueryKey key) {
-        Asked query = asked.get(key);
+    /** Resends the query directly to each member that has not responded, since gossip occasionally misses one. */
+    void resend(QueryKey key) {
+        OutboundQuery query = outbound.get(key);
         if (query == null) return;
         for (MemberTable.Entry entry : context.members.all())
             if (entry.status == MemberStatus.ALIVE
@@ -105,22 +105,22 @@ final class Queries {
                 context.outbox.sendUser(entry.address.address(), query.message);
     }
 
-    /** Stops waiting for answers. */
-    void forget(QueryKey key) {
-        asked.remove(key);
-        context.timers.cancel(new Timer.Reminder(key));
+    /** Stops collecting responses. */
+    void cancel(QueryKey key) {
+        outbound.remove(key);
+        context.timers.cancel(new Timer.QueryResend(key));
         context.timers.cancel(new Timer.QueryEnd(key));
     }
 
-    /** Returns whether the query is to be passed on. */
-    boolean receive(SerfMessage.Query query, boolean passOn) {
-        if (!LamportClock.isSane(query.lTime())) return false;
+    /** Handles a query and returns whether to rebroadcast it. */
+    boolean receive(SerfMessage.Query query, boolean mayRebroadcast) {
+        if (!LamportClock.isValid(query.lTime())) return false;
         context.queryClock.witness(query.lTime());
         if (query.lTime() < minTime) return false;
         if (!window.add(query.lTime(), context.queryClock.time(), query.id())) return false;
-        boolean rebroadcast = passOn && (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
-        if (!admitted(query.filters())) return rebroadcast;
-        context.snapshot.onQuery(query.lTime());
+        boolean rebroadcast = mayRebroadcast && (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
+        if (!matchesFilters(query.filters())) return rebroadcast;
+        context.snapshotter.onQuery(query.lTime());
         if ((query.flags() & SerfMessage.QUERY_FLAG_ACK) != 0)
             reply(
                     query,
@@ -128,47 +128,47 @@ final class Queries {
                             query.lTime(), query.id(), context.settings.name, SerfMessage.RESPONSE_FLAG_ACK, null));
         long timeout = Math.max(0, Math.min(query.timeoutNanos(), MAX_TIMEOUT_NANOS));
         QueryKey key = new QueryKey(query.lTime(), query.id());
-        answerable.put(key, query);
-        if (answerable.size() > MAX_ANSWERABLE) {
-            QueryKey oldest = answerable.keySet().iterator().next();
-            answerable.remove(oldest);
-            context.timers.cancel(new Timer.AnswerBy(oldest));
+        inbound.put(key, query);
+        if (inbound.size() > MAX_INBOUND) {
+            QueryKey oldest = inbound.keySet().iterator().next();
+            inbound.remove(oldest);
+            context.timers.cancel(new Timer.ResponseDeadline(oldest));
         }
-        context.timers.set(new Timer.AnswerBy(key), context.now() + timeout);
-        if (query.name().startsWith("_serf_")) answerInternally(key, query);
+        context.timers.set(new Timer.ResponseDeadline(key), context.now() + timeout);
+        if (query.name().startsWith("_serf_")) handleInternal(key, query);
         else
             context.publish(new SerfEvent.QueryReceived(
                     key, query.name(), query.payload(), query.sourceNode(), context.now() + timeout));
         return rebroadcast;
     }
 
-    private void answerInternally(QueryKey key, SerfMessage.Query query) {
+    private void handleInternal(QueryKey key, SerfMessage.Query query) {
         switch (query.name()) {
-            case "_serf_ping" -> {} // the ack is the answer
-            case Conflicts.QUERY -> {
+            case "_serf_ping" -> {} // only needs the ack
+            case NameConflictResolver.QUERY -> {
                 Bytes vote = context.conflicts.vote(query);
                 if (vote != null) respond(key, vote);
             }
-            case KeyQueries.INSTALL, KeyQueries.USE, KeyQueries.REMOVE, KeyQueries.LIST ->
-                context.keyQueries.answer(query.name(), query);
+            case KeyManager.INSTALL, KeyManager.USE, KeyManager.REMOVE, KeyManager.LIST ->
+                context.keyManager.handle(query.name(), query);
             default -> context.warn("Unhandled internal query '" + query.name() + "'");
         }
     }
 
-    void answerTooLate(QueryKey key) {
-        answerable.remove(key);
+    void onResponseDeadline(QueryKey key) {
+        inbound.remove(key);
     }
 
-    private boolean admitted(@Nullable List<Bytes> filters) {
+    private boolean matchesFilters(@Nullable List<Bytes> filters) {
         if (filters == null) return true;
         for (Bytes filter : filters) {
             try {
-                boolean admits = switch (QueryFilter.decode(filter)) {
+                boolean matches = switch (QueryFilter.decode(filter)) {
                     case QueryFilter.Nodes(List<String> names) -> names.contains(context.settings.name);
                     case QueryFilter.Tag(String tag, String expr) ->
-                        expression(expr).find(ownTags().getOrDefault(tag, ""));
+                        expression(expr).find(localTags().getOrDefault(tag, ""));
                 };
-                if (!admits) return false;
+                if (!matches) return false;
             } catch (MalformedMessageException | IllegalArgumentException e) {
                 return false;
             }
@@ -176,35 +176,35 @@ final class Queries {
         return true;
     }
 
-    private Map<String, String> ownTags() {
+    private Map<String, String> localTags() {
         MemberTable.Entry self = context.members.get(context.settings.name);
         return self == null ? context.settings.tags : self.tags;
     }
 
     private Re2 expression(String expr) {
-        Re2 known = expressions.get(expr);
-        if (known != null) return known;
+        Re2 cached = expressions.get(expr);
+        if (cached != null) return cached;
         if (expressions.size() >= 64) expressions.clear();
         Re2 compiled = new Re2(expr);
         expressions.put(expr, compiled);
         return compiled;
     }
 
-    /** Answers a query once; null when done, else why not. */
+    /** Responds to a query, at most once. Returns null on success, otherwise the error. */
     @Nullable
     String respond(QueryKey key, @Nullable Bytes payload) {
-        SerfMessage.Query query = answerable.get(key);
-        if (query == null) return answered.contains(key) ? "response already sent" : "response is past the deadline";
+        SerfMessage.Query query = inbound.get(key);
+        if (query == null) return responded.contains(key) ? "response already sent" : "response is past the deadline";
         SerfMessage.QueryResponse response =
                 new SerfMessage.QueryResponse(query.lTime(), query.id(), context.settings.name, 0, payload);
-        int size = response.encoded().size();
+        int size = response.encode().size();
         int limit = context.settings.queryResponseSizeLimit;
         if (size > limit) return "response exceeds limit of " + limit + " bytes";
-        answerable.remove(key);
-        context.timers.cancel(new Timer.AnswerBy(key));
-        answered.add(key);
-        if (answered.size() > MAX_ANSWERABLE)
-            answered.remove(answered.iterator().next());
+        inbound.remove(key);
+        context.timers.cancel(new Timer.ResponseDeadline(key));
+        responded.add(key);
+        if (responded.size() > MAX_INBOUND)
+            responded.remove(responded.iterator().next());
         reply(query, response);
         return null;
     }
@@ -212,43 +212,43 @@ final class Queries {
     private void reply(SerfMessage.Query query, SerfMessage.QueryResponse response) {
         NodeAddress to = NodeAddress.of(query.addr(), query.port());
         if (to == null) return;
-        Bytes encoded = response.encoded();
+        Bytes encoded = response.encode();
         context.outbox.sendUser(to.address(), encoded);
         if (query.relayFactor() == 0 || context.members.size() < query.relayFactor() + 1) return;
         Bytes relayed = new SerfMessage.Relay(
                         new SerfMessage.RelayHeader(
-                                new SerfMessage.Endpoint(query.addr(), query.port(), ""), query.sourceNode()),
+                                new SerfMessage.UdpAddress(query.addr(), query.port(), ""), query.sourceNode()),
                         encoded)
-                .encoded();
+                .encode();
         if (relayed.size() > context.settings.queryResponseSizeLimit) return;
-        List<Node> helpers = context.nodes.sample(query.relayFactor(), node -> {
+        List<Node> relays = context.nodes.sample(query.relayFactor(), node -> {
             MemberTable.Entry entry = context.members.get(node.name);
             return entry != null
                     && entry.status == MemberStatus.ALIVE
                     && !context.isSelf(node.name)
                     && node.versions.protocolMax() >= 5;
         });
-        for (Node helper : helpers) context.outbox.sendUser(helper.address.address(), relayed);
+        for (Node relay : relays) context.outbox.sendUser(relay.address.address(), relayed);
     }
 
     void onResponse(SerfMessage.QueryResponse response) {
         QueryKey key = new QueryKey(response.lTime(), response.id());
-        Asked query = asked.get(key);
+        OutboundQuery query = outbound.get(key);
         if (query == null) return;
         boolean ack = (response.flags() & SerfMessage.RESPONSE_FLAG_ACK) != 0;
         Set<String> from = ack ? query.acks : query.responses;
-        // No node answers twice, and only a forger sends more answers than twice the context.members.
+        // Drop duplicates, and bound the set in case of forged responses.
         if (from.size() >= 2 * context.members.size() + 64 || !from.add(response.from())) return;
         if (ack) query.listener.onAck(key, response.from());
         else query.listener.onResponse(key, response.from(), response.payload());
     }
 
-    /** Forwards a relayed answer. Relays carry nothing else, so other messages are dropped. */
+    /** Forwards a relayed query response. Relay messages with any other content are dropped. */
     void onRelay(SerfMessage.Relay relay) {
-        SerfMessage.Endpoint target = relay.header().destAddr();
+        SerfMessage.UdpAddress target = relay.header().destAddr();
         if (target.port() < 1 || target.port() > 0xFFFF) return;
         NodeAddress to = NodeAddress.of(target.ip(), (int) target.port());
-        if (to == null || !SerfMessage.is(SerfMessage.QueryResponse.class, relay.message())) return;
+        if (to == null || !SerfMessage.hasType(SerfMessage.QueryResponse.class, relay.message())) return;
         context.outbox.sendUser(to.address(), relay.message());
     }
 }

@@ -11,42 +11,42 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and answers the queries that rotate keys. Source: hashicorp/serf, serf/keymanager.go and
+ * Sends and handles the internal queries for key rotation. Source: hashicorp/serf, serf/keymanager.go and
  * serf/internal_query.go.
  */
-final class KeyQueries {
+final class KeyManager {
     static final String INSTALL = "_serf_install-key";
     static final String USE = "_serf_use-key";
     static final String REMOVE = "_serf_remove-key";
     static final String LIST = "_serf_list-keys";
 
     private final SerfContext context;
-    private final Map<Long, QueryKey> unstored = new LinkedHashMap<>();
+    private final Map<Long, QueryKey> pendingWrites = new LinkedHashMap<>();
     private long changes;
 
-    KeyQueries(SerfContext context) {
+    KeyManager(SerfContext context) {
         this.context = context;
     }
 
     /** Sends a key query to all members on behalf of command {@code id}. */
-    void ask(long id, String name, Bytes key) {
-        int asked = 0;
+    void broadcastQuery(long id, String name, Bytes key) {
+        int numNodes = 0;
         for (MemberTable.Entry entry : context.members.all())
-            if (entry.status == MemberStatus.ALIVE || entry.status == MemberStatus.LEAVING) asked++;
-        Collected collected = new Collected(id, asked);
-        SerfCommand.Query query = SerfCommand.Query.toAll(name, new SerfMessage.KeyRequest(key).encoded());
-        // A node without a new key is cut off as soon as the key is used. So the query goes out again, directly, to
-        // each node that has not answered.
-        String error = context.queries.ask(
+            if (entry.status == MemberStatus.ALIVE || entry.status == MemberStatus.LEAVING) numNodes++;
+        ResponseCollector collector = new ResponseCollector(id, numNodes);
+        SerfCommand.Query query = SerfCommand.Query.toAll(name, new SerfMessage.KeyRequest(key).encode());
+        // A node that misses a new key is cut off as soon as the key is used, so resend the query directly to every
+        // node that has not responded.
+        String error = context.queries.send(
                 query,
-                collected,
+                collector,
                 started -> context.timers.set(
-                        new Timer.Reminder(started), context.now() + context.queries.defaultTimeoutNanos() / 4));
-        if (error != null) context.refuse(id, error);
+                        new Timer.QueryResend(started), context.now() + context.queries.defaultTimeoutNanos() / 4));
+        if (error != null) context.reject(id, error);
     }
 
-    /** Answers to one key query. */
-    private final class Collected implements Queries.Listener {
+    /** Collects the responses to one key query. */
+    private final class ResponseCollector implements QueryHandler.Listener {
         private final long id;
         private final int numNodes;
         private final Map<String, String> messages = new LinkedHashMap<>();
@@ -54,7 +54,7 @@ final class KeyQueries {
         private int numResp;
         private int numErr;
 
-        Collected(long id, int numNodes) {
+        ResponseCollector(long id, int numNodes) {
             this.id = id;
             this.numNodes = numNodes;
         }
@@ -62,17 +62,17 @@ final class KeyQueries {
         @Override
         public void onResponse(QueryKey key, String from, @Nullable Bytes payload) {
             numResp++;
-            SerfMessage.KeyResponse response = decoded(payload);
+            SerfMessage.KeyResponse response = decode(payload);
             if (response == null) {
                 messages.put(from, "Invalid key query response type: " + payload);
                 numErr++;
             } else {
                 if (!response.result()) numErr++;
                 if (!response.result() || !response.message().isEmpty()) messages.put(from, response.message());
-                if (response.keys() != null) for (String one : response.keys()) keys.merge(one, 1, Integer::sum);
+                if (response.keys() != null) for (String encodedKey : response.keys()) keys.merge(encodedKey, 1, Integer::sum);
             }
             if (numResp < numNodes) return;
-            context.queries.forget(key);
+            context.queries.cancel(key);
             onDone(key);
         }
 
@@ -81,11 +81,11 @@ final class KeyQueries {
             String error = null;
             if (numErr > 0) error = numErr + "/" + numNodes + " nodes reported failure";
             else if (numResp != numNodes) error = numResp + "/" + numNodes + " nodes reported success";
-            context.answer(id, new SerfCommand.KeyResult(messages, numNodes, numErr, numResp, keys, error));
+            context.complete(id, new SerfCommand.KeyResult(messages, numNodes, numErr, numResp, keys, error));
         }
     }
 
-    private static SerfMessage.@Nullable KeyResponse decoded(@Nullable Bytes payload) {
+    private static SerfMessage.@Nullable KeyResponse decode(@Nullable Bytes payload) {
         try {
             return SerfMessage.decode(payload, SerfMessage.KeyResponse.class);
         } catch (MalformedMessageException e) {
@@ -93,14 +93,14 @@ final class KeyQueries {
         }
     }
 
-    /** Answers a key query of another node, or our own. */
-    void answer(String name, SerfMessage.Query query) {
+    /** Handles a key query from any node, including the local one. */
+    void handle(String name, SerfMessage.Query query) {
         QueryKey key = new QueryKey(query.lTime(), query.id());
-        Bytes named;
+        Bytes requestedKey;
         try {
             SerfMessage.KeyRequest request = SerfMessage.decode(query.payload(), SerfMessage.KeyRequest.class);
             if (request == null) return;
-            named = Objects.requireNonNullElse(request.key(), Bytes.EMPTY);
+            requestedKey = Objects.requireNonNullElse(request.key(), Bytes.EMPTY);
         } catch (MalformedMessageException e) {
             return;
         }
@@ -110,22 +110,22 @@ final class KeyQueries {
             return;
         }
         if (context.keyring.isEmpty()) {
-            refuse(key, "", "No keyring to modify (encryption not enabled)");
+            fail(key, "", "No keyring to modify (encryption not enabled)");
             return;
         }
         List<Bytes> before = context.keyring.keys();
         String error = switch (name) {
-            case INSTALL -> context.keyring.add(named);
-            case USE -> context.keyring.use(named);
-            default -> context.keyring.remove(named);
+            case INSTALL -> context.keyring.add(requestedKey);
+            case USE -> context.keyring.use(requestedKey);
+            default -> context.keyring.remove(requestedKey);
         };
         if (error != null) {
-            String doing = switch (name) {
+            String action = switch (name) {
                 case INSTALL -> "install key";
                 case USE -> "change primary key";
                 default -> "remove key";
             };
-            refuse(key, "Failed to " + doing + ": ", error);
+            fail(key, "Failed to " + action + ": ", error);
             return;
         }
         boolean stored = context.settings.keyringStored;
@@ -133,51 +133,51 @@ final class KeyQueries {
             context.publish(new SerfEvent.KeyringChanged(++changes, context.keyring.keys()));
         if (!stored) reply(key, true, "");
         else {
-            unstored.put(changes, key);
-            if (unstored.size() > 64)
-                unstored.remove(unstored.keySet().iterator().next());
+            pendingWrites.put(changes, key);
+            if (pendingWrites.size() > 64)
+                pendingWrites.remove(pendingWrites.keySet().iterator().next());
         }
     }
 
-    /** The application stored the keyring, or failed to. */
-    void stored(long change, @Nullable String error) {
-        QueryKey key = unstored.remove(change);
+    /** Called when the application has persisted the keyring or failed to. */
+    void onStored(long change, @Nullable String error) {
+        QueryKey key = pendingWrites.remove(change);
         if (key == null) return;
         if (error == null) reply(key, true, "");
-        else refuse(key, "", error);
+        else fail(key, "", error);
     }
 
-    private void refuse(QueryKey key, String doing, String why) {
-        context.notice(SerfEvent.Severity.ERR, "serf", doing + why);
-        reply(key, false, why);
+    private void fail(QueryKey key, String action, String error) {
+        context.log(SerfEvent.LogLevel.ERR, "serf", action + error);
+        reply(key, false, error);
     }
 
     private void reply(QueryKey key, boolean result, String message) {
-        context.queries.respond(key, new SerfMessage.KeyResponse(result, message, null, "").encoded());
+        context.queries.respond(key, new SerfMessage.KeyResponse(result, message, null, "").encode());
     }
 
     private void list(QueryKey key, SerfMessage.Query query) {
         if (context.keyring.isEmpty()) {
-            refuse(key, "", "Keyring is empty (encryption not enabled)");
+            fail(key, "", "Keyring is empty (encryption not enabled)");
             return;
         }
         List<String> keys = new ArrayList<>();
-        for (Bytes one : context.keyring.keys()) keys.add(Base64.getEncoder().encodeToString(one.array()));
-        int all = keys.size();
+        for (Bytes installed : context.keyring.keys()) keys.add(Base64.getEncoder().encodeToString(installed.array()));
+        int total = keys.size();
         while (true) {
-            String note = keys.size() == all
+            String warning = keys.size() == total
                     ? ""
-                    : "truncated key list response, showing first " + keys.size() + " of " + all + " keys";
+                    : "truncated key list response, showing first " + keys.size() + " of " + total + " keys";
             Bytes payload = new SerfMessage.KeyResponse(
                             true,
-                            note,
+                            warning,
                             List.copyOf(keys),
                             Base64.getEncoder()
                                     .encodeToString(
                                             context.keyring.keys().get(0).array()))
-                    .encoded();
+                    .encode();
             Bytes response = new SerfMessage.QueryResponse(query.lTime(), query.id(), context.settings.name, 0, payload)
-                    .encoded();
+                    .encode();
             if (response.size() <= context.settings.queryResponseSizeLimit || keys.isEmpty()) {
                 context.queries.respond(key, payload);
                 return;
