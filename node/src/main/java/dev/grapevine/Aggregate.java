@@ -3,7 +3,7 @@ package dev.grapevine;
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.aggregate.AggregateCompleted;
 import dev.grapevine.core.AggregateResult;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Driver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -49,7 +49,7 @@ public final class Aggregate {
 
     /**
      * The last result. Before the first one is complete, an intermediate result with {@code epoch} 1 and few {@code
-     * cycles}. Fails with {@link RefusedException} if this node knows of no value.
+     * cycles}. Fails with {@link RejectedException} if this node knows of no value.
      */
     public CompletableFuture<AggregateResult> read() {
         return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);

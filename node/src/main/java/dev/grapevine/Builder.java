@@ -3,7 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
@@ -20,7 +20,7 @@ import dev.grapevine.runtime.Place;
 import dev.grapevine.runtime.World;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
@@ -67,11 +67,11 @@ public final class Builder {
     private boolean clearText;
     private @Nullable Path directory;
     private Duration sync = Duration.ofSeconds(1);
-    private Exchange exchange = Exchange.PUSH_PULL;
+    private GossipMode exchange = GossipMode.PUSH_PULL;
     private int fanout = 1;
     private @Nullable Duration interval;
     private @Nullable Executor executor;
-    private PartSettings parts = PartSettings.DEFAULT;
+    private ProtocolSettings parts = ProtocolSettings.DEFAULT;
     private @Nullable RecorderSettings recording;
 
     Builder(String name) {
@@ -254,7 +254,7 @@ public final class Builder {
     }
 
     /** Which side sends news in an exchange of rumors; the default is push-pull. */
-    public Builder exchange(Exchange exchange) {
+    public Builder exchange(GossipMode exchange) {
         this.exchange = exchange;
         return this;
     }
@@ -286,7 +286,7 @@ public final class Builder {
      * @throws IllegalArgumentException if less than 2 MiB
      */
     public Builder topicMemory(long bytes) {
-        this.parts = parts.withMaxKeptBytes(bytes);
+        this.parts = parts.withTopicBufferBytes(bytes);
         return this;
     }
 
@@ -411,14 +411,14 @@ public final class Builder {
                     + " needs a key, or inClearOnTheNetwork() if everyone there may read along");
         }
         MembershipSettings times = MembershipSettings.of(profile);
-        if (probe != null) times = times.probe(probe);
-        if (suspicion != null) times = times.suspicion(suspicion);
+        if (probe != null) times = times.probeInterval(probe);
+        if (suspicion != null) times = times.suspicionTimeout(suspicion);
         if (phiThreshold > 0) times = times.phiAccrual(phiThreshold);
-        if (forgetFailed != null) times = times.forgetFailedAfter(forgetFailed);
+        if (forgetFailed != null) times = times.reapFailedAfter(forgetFailed);
         if (partial) times = times.withPartialView();
         if (partial && directory != null)
             throw new IllegalArgumentException("a node that knows its neighbours only keeps no state in a directory");
-        long periodNanos = interval == null ? times.gossipNanos() : interval.toNanos();
+        long periodNanos = interval == null ? times.gossipIntervalNanos() : interval.toNanos();
         return place.adjusted(new NodeSettings(
                 cluster,
                 name,
@@ -430,7 +430,7 @@ public final class Builder {
                 times,
                 new RumorSettings(periodNanos, fanout, exchange, false),
                 store == null ? List.of() : store.addresses(),
-                parts.withKeepsState(store != null)));
+                parts.withPersistState(store != null)));
     }
 
     private Grapevine run(Place place, Consumer<? super Grapevine> first) {
@@ -460,7 +460,7 @@ public final class Builder {
                 OwnName.followAll(
                         place.address().port(),
                         node::isClosed,
-                        all -> listening.command(new MemberCommand.ListensOn(all)));
+                        all -> listening.command(new MemberCommand.SetListenAddresses(all)));
             }
             node.willJoin(seeds);
             first.accept(node);
@@ -486,9 +486,9 @@ public final class Builder {
         Effects effects = new Effects();
         machine.handle(new Input.WallClock(epochMillis), 0, effects);
         store.restore(state, command -> {
-            machine.handle(new Input.Commanded(0, command), 0, effects);
+            machine.handle(new Input.CommandReceived(0, command), 0, effects);
             for (Effect effect : effects.list())
-                if (effect instanceof Effect.Publish(StateEvent.Keep kept)) store.onEvent(kept);
+                if (effect instanceof Effect.Publish(StateEvent.Persist kept)) store.onEvent(kept);
             effects.clear();
         });
     }

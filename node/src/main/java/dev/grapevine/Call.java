@@ -1,9 +1,9 @@
 package dev.grapevine;
 
-import dev.grapevine.rpc.CallCommand;
-import dev.grapevine.rpc.Called;
-import dev.grapevine.rpc.Calls;
-import dev.grapevine.rpc.Outcome;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -13,18 +13,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Call {
     private static final int MOST_WORDS = 10_000; // characters of a failure
 
-    private final Called called;
+    private final RequestReceived called;
     private final Driver driver;
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    Call(Called called, Driver driver) {
+    Call(RequestReceived called, Driver driver) {
         this.called = called;
         this.driver = driver;
     }
 
     /** The name of the calling member. */
     public String caller() {
-        return called.caller();
+        return called.sender();
     }
 
     /** The key for {@link Grapevine#askOwner}; empty if the caller named this member. */
@@ -49,10 +49,10 @@ public final class Call {
      * @throws IllegalStateException if the call was answered
      */
     public void answer(byte[] bytes) {
-        Calls.check("an answer", Objects.requireNonNull(bytes, "the answer is null"));
+        RpcProtocol.checkPayload("an answer", Objects.requireNonNull(bytes, "the answer is null"));
         if (!answered.compareAndSet(false, true))
             throw new IllegalStateException("the call of " + caller() + " was answered");
-        end(Outcome.ANSWERED, bytes.clone());
+        end(RpcStatus.OK, bytes.clone());
     }
 
     /** Answers with a text. */
@@ -61,29 +61,29 @@ public final class Call {
     }
 
     void done() {
-        if (answered.compareAndSet(false, true)) end(Outcome.ANSWERED, new byte[0]);
+        if (answered.compareAndSet(false, true)) end(RpcStatus.OK, new byte[0]);
     }
 
     void notOwner() {
         answered.set(true);
-        end(Outcome.NOT_OWNER, called.key().getBytes(StandardCharsets.UTF_8));
+        end(RpcStatus.NOT_OWNER, called.key().getBytes(StandardCharsets.UTF_8));
     }
 
     void busy() {
         answered.set(true);
-        end(Outcome.BUSY, new byte[0]);
+        end(RpcStatus.BUSY, new byte[0]);
     }
 
     void failed(Throwable fault) {
         if (!answered.compareAndSet(false, true)) return;
         String words = fault.toString();
         end(
-                Outcome.FAILED,
+                RpcStatus.FAILED,
                 words.substring(0, Math.min(words.length(), MOST_WORDS)).getBytes(StandardCharsets.UTF_8));
     }
 
     // The machine refuses a late answer, which nobody needs.
-    private void end(Outcome outcome, byte[] payload) {
-        driver.post(new CallCommand.Reply(called, outcome, payload));
+    private void end(RpcStatus outcome, byte[] payload) {
+        driver.post(new RpcCommand.Respond(called, outcome, payload));
     }
 }

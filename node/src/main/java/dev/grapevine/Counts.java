@@ -2,9 +2,9 @@ package dev.grapevine;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
-import dev.grapevine.rumor.Rumors;
+import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.stack.NodeMachine;
-import dev.grapevine.topic.Topics;
+import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.Locale;
 import java.util.Map;
@@ -20,16 +20,16 @@ final class Counts {
             members[member.status().ordinal()]++;
         for (Status status : Status.values()) all.put("members_" + word(status), members[status.ordinal()]);
         all.put("local_health", (long) machine.membership().localHealth());
-        Rumors.Counters rumors = machine.rumors().counters();
+        RumorProtocol.Metrics rumors = machine.rumors().metrics();
         all.put("rumors_delivered", rumors.deliveries());
         all.put("rumor_payloads_in", rumors.payloads());
         all.put("state_keys", (long) machine.state().store().size());
         machine.sentBytes().forEach((protocol, bytes) -> all.put("sent_bytes_" + protocol, bytes));
-        topics(machine.topics().counters(), all);
+        topics(machine.topics().metrics(), all);
         for (Reason reason : Reason.values()) all.put("bad_packets_" + word(reason), machine.badPackets(reason));
     }
 
-    static void topics(Topics.Counters topics, Map<String, Long> all) {
+    static void topics(TopicProtocol.Metrics topics, Map<String, Long> all) {
         all.put("topic_messages_published", topics.published());
         all.put("topic_messages_delivered", topics.delivered());
         all.put("topic_messages_lost", topics.lost());

@@ -2,7 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -60,12 +60,12 @@ public final class Facts {
     }
 
     private CompletableFuture<Update> write(String key, byte @Nullable [] value) {
-        return replica.write(() -> StateKey.fact(replica.owner(), key), value, null, false);
+        return replica.write(() -> StateKey.nodeState(replica.owner(), key), value, null, false);
     }
 
     /** A fact as this node knows it. */
     public Optional<byte[]> get(String owner, String key) {
-        return replica.latest(StateKey.fact(owner, key));
+        return replica.latest(StateKey.nodeState(owner, key));
     }
 
     /** A fact as a text. */
@@ -78,7 +78,7 @@ public final class Facts {
         return replica.read(store -> {
             Map<String, String> texts = new LinkedHashMap<>();
             for (Member owner : owners) {
-                byte[] value = Replica.value(store.get(StateKey.fact(owner.name(), key)));
+                byte[] value = Replica.value(store.get(StateKey.nodeState(owner.name(), key)));
                 if (value != null) texts.put(owner.name(), new String(value, StandardCharsets.UTF_8));
             }
             return texts;
@@ -89,7 +89,8 @@ public final class Facts {
     public Map<String, byte[]> of(String owner) {
         return replica.read(store -> {
             Map<String, byte[]> facts = new LinkedHashMap<>();
-            for (Map.Entry<StateKey, Entry> each : Spaces.factsOf(store, owner).entrySet()) {
+            for (Map.Entry<StateKey, Entry> each :
+                    Namespaces.nodeStateOf(store, owner).entrySet()) {
                 byte[] value = Replica.value(each.getValue());
                 if (value != null) facts.put(each.getKey().name(), value);
             }
@@ -114,7 +115,7 @@ public final class Facts {
 
     /** Adds a listener for one fact of one node. */
     public Subscription listenToKey(String owner, String key, Consumer<? super Change> listener) {
-        return listen(StateKey.fact(owner, key)::equals, listener);
+        return listen(StateKey.nodeState(owner, key)::equals, listener);
     }
 
     private Subscription listen(Predicate<StateKey> keys, Consumer<? super Change> listener) {

@@ -89,14 +89,14 @@ final class FlightEvents {
                 verdict.node = node;
                 verdict.member = change.member().name();
                 verdict.verdict = change.kind().name().toLowerCase(Locale.ROOT);
-                verdict.reason = change.evidence().note();
+                verdict.reason = change.evidence().reason();
                 verdict.source = change.evidence().source();
                 verdict.commit();
             }
             case Paused paused -> {
                 Pause pause = new Pause();
                 pause.node = node;
-                pause.lost = paused.lostNanos();
+                pause.lost = paused.pauseNanos();
                 pause.commit();
             }
             case Isolated cut -> isolation(node, false, cut.silentNanos());

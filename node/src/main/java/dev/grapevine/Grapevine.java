@@ -4,18 +4,18 @@ import dev.grapevine.coordinates.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.query.Questioned;
-import dev.grapevine.rpc.Called;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.query.QueryReceived;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.stack.CatchUp;
+import dev.grapevine.stack.InitialSync;
 import dev.grapevine.stack.NodeCommand;
-import dev.grapevine.stack.NodeEvent.Inspected;
+import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.Wire;
@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Thread-safe. Listeners run one at a time, in order, on a separate thread. They may block and may call the node.
- * Methods that return a future never block. The future fails with {@link RefusedException} if the node refuses, with
+ * Methods that return a future never block. The future fails with {@link RejectedException} if the node refuses, with
  * {@link IllegalArgumentException} if an argument exceeds a documented limit, and with {@link
  * java.util.concurrent.RejectedExecutionException} if the node is closed or too many calls wait.
  *
@@ -100,8 +100,8 @@ public final class Grapevine implements AutoCloseable {
         this.handlers = new Handlers(driver, rings);
         Inspections inspections = new Inspections(this, driver, lanes, inspectable);
         watch.onOwnEvent(event -> {
-            if (event instanceof Called called) handlers.called(called);
-            else if (event instanceof Inspected question) inspections.asked(question);
+            if (event instanceof RequestReceived called) handlers.called(called);
+            else if (event instanceof InspectionRequested question) inspections.asked(question);
             else rings.happened(event);
         });
         driver.closed().thenRun(resources::release); // for every way to stop, also the end of a shared loop
@@ -206,7 +206,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** The reason why this node is kept out of the cluster, as a sentence; empty if it is not. */
     public Optional<String> problem() {
-        return driver.read(() -> Optional.ofNullable(machine.membership().holderOfName())
+        return driver.read(() -> Optional.ofNullable(machine.membership().conflictingMember())
                 .map(holder -> "the node at " + holder.address() + " has the same name and keeps it"));
     }
 
@@ -236,11 +236,11 @@ public final class Grapevine implements AutoCloseable {
      * messages of topics that are still kept. So a node that has just started is ready to serve. A node without seeds is
      * ready at once. One with seeds first waits until it has met another member.
      *
-     * @param timeout after which the future fails with a {@link RefusedException} that says what is missing
+     * @param timeout after which the future fails with a {@link RejectedException} that says what is missing
      */
     public CompletableFuture<Void> awaitCaughtUp(Duration timeout) {
         joinSeeds(); // a node that is still being started would look like one without seeds
-        return driver.command(new CatchUp.Await(TimeUnit.NANOSECONDS.convert(timeout)))
+        return driver.command(new InitialSync.Await(TimeUnit.NANOSECONDS.convert(timeout)))
                 .thenAccept(done -> {});
     }
 
@@ -257,7 +257,7 @@ public final class Grapevine implements AutoCloseable {
      * @return completes once the rumor is on its way
      */
     public CompletableFuture<Void> gossip(byte[] payload) {
-        return driver.command(new Gossip(payload.clone())).thenAccept(id -> {});
+        return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
     }
 
     /** Facts about nodes. Each node writes only its own. */
@@ -385,7 +385,7 @@ public final class Grapevine implements AutoCloseable {
      * Also accepts packets sealed with this key of 32 bytes. This is the first step of a key rotation, on every node.
      */
     public CompletableFuture<Void> addKey(byte[] key) {
-        return done(new NodeCommand.AddKey(key.clone()));
+        return done(new NodeCommand.InstallKey(key.clone()));
     }
 
     /** Seals with this key from now on. This is the second step, once every node has the key. */
@@ -400,7 +400,7 @@ public final class Grapevine implements AutoCloseable {
 
     /** Removes a failed member from the whole cluster. */
     public CompletableFuture<Void> forget(String member) {
-        return done(new MemberCommand.Forget(member));
+        return done(new MemberCommand.ForceLeave(member));
     }
 
     /**
@@ -511,7 +511,7 @@ public final class Grapevine implements AutoCloseable {
      */
     public Ring ring(String name) {
         if (name.isEmpty()) throw new IllegalArgumentException("a ring needs a name");
-        if (machine.membership().isPartial())
+        if (machine.membership().hasPartialView())
             throw new IllegalStateException("a ring needs to know all members, and a partial view has only some");
         return rings.ring(name);
     }
@@ -545,11 +545,12 @@ public final class Grapevine implements AutoCloseable {
     public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes, Duration timeout) {
         if (key.isEmpty()) throw new IllegalArgumentException("a key must not be empty");
         // The owner would receive another key.
-        if (!Wire.isText(key))
+        if (!Wire.isValidUnicode(key))
             throw new IllegalArgumentException(
                     "a key is Unicode text: half of a surrogate pair stands alone in this one");
         if (!timeout.isPositive())
-            return CompletableFuture.failedFuture(new RefusedException("a call waits for more than 0, not " + timeout));
+            return CompletableFuture.failedFuture(
+                    new RejectedException("a call waits for more than 0, not " + timeout));
         long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // the call refuses that much
         return handlers.callOwner(ring(ring), key, bytes.clone(), driver.nowNanos() + nanos);
     }
@@ -564,13 +565,13 @@ public final class Grapevine implements AutoCloseable {
     /** Adds a listener for all queries. */
     public Subscription onQuery(Consumer<? super Query.Question> listener) {
         return listen(event -> {
-            if (event instanceof Questioned asked) listener.accept(new Query.Question(asked, driver));
+            if (event instanceof QueryReceived asked) listener.accept(new Query.Question(asked, driver));
         });
     }
 
     /**
      * Estimates the round trip between two members, this one or others, from their network coordinates. The coordinates
-     * come from normal probes. Fails with {@link RefusedException} if a member is unknown or does not send its
+     * come from normal probes. Fails with {@link RejectedException} if a member is unknown or does not send its
      * coordinate.
      */
     public CompletableFuture<Duration> rtt(String one, String other) {

@@ -2,10 +2,10 @@ package dev.grapevine;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import dev.grapevine.rpc.CallCommand;
-import dev.grapevine.rpc.Called;
-import dev.grapevine.rpc.Calls;
-import dev.grapevine.rpc.Outcome;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.rpc.RpcStatus;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -50,14 +50,14 @@ final class Handlers {
     CompletableFuture<Query.Answer> call(String member, String handler, String key, byte[] payload, Duration timeout) {
         Objects.requireNonNull(member, "the member is null");
         Objects.requireNonNull(handler, "the handler's name is null");
-        CallCommand call = new CallCommand.Call(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
+        RpcCommand call = new RpcCommand.Request(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
         return driver.command(call, answer -> {
-            Calls.Result result = (Calls.Result) answer;
-            if (result.outcome() == Outcome.ANSWERED) return new Query.Answer(member, result.payload());
+            RpcProtocol.Result result = (RpcProtocol.Result) answer;
+            if (result.status() == RpcStatus.OK) return new Query.Answer(member, result.payload());
             throw new CallException(
                     member,
                     handler,
-                    CallException.Reason.valueOf(result.outcome().name()),
+                    CallException.Reason.valueOf(result.status().name()),
                     new String(result.payload(), StandardCharsets.UTF_8));
         });
     }
@@ -82,11 +82,11 @@ final class Handlers {
     }
 
     Subscription handle(String name, Consumer<? super Call> handler) {
-        Calls.checkHandler(name);
+        RpcProtocol.checkHandler(name);
         if (handlers.putIfAbsent(name, handler) != null)
             throw new IllegalStateException("there is a handler for " + name + " already: close that first");
         try {
-            if (!driver.post(new CallCommand.Handle(name, true))
+            if (!driver.post(new RpcCommand.SetHandler(name, true))
                     && !driver.closed().isDone())
                 throw new RejectedExecutionException("too many commands wait: add the handler " + name + " later");
             driver.read(() -> name); // waits until the machine knows the handler, so that the next call finds it
@@ -95,25 +95,25 @@ final class Handlers {
             throw overloaded;
         }
         return () -> {
-            if (handlers.remove(name, handler)) driver.post(new CallCommand.Handle(name, false));
+            if (handlers.remove(name, handler)) driver.post(new RpcCommand.SetHandler(name, false));
         };
     }
 
     /** Called on the loop. */
-    void called(Called called) {
+    void called(RequestReceived called) {
         long bytes = CALL_BYTES + called.payload().length;
         if (waitingBytes.get() + bytes > MOST_WAITING_BYTES) {
             new Call(called, driver).busy();
             return;
         }
         waitingBytes.addAndGet(bytes);
-        lanes.execute(called.caller(), () -> {
+        lanes.execute(called.sender(), () -> {
             waitingBytes.addAndGet(-bytes);
             handle(called);
         });
     }
 
-    private void handle(Called called) {
+    private void handle(RequestReceived called) {
         long begin = driver.nowNanos();
         // The caller has stopped waiting. A member that is behind would never catch up if it handled such calls.
         if (begin - driver.startNanos() >= called.deadlineNanos()) return;

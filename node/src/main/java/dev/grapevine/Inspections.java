@@ -4,9 +4,9 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.runtime.Driver;
+import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeCommand;
-import dev.grapevine.stack.NodeEvent.Inspected;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,19 +31,19 @@ final class Inspections {
     }
 
     /** Called on the loop. Questions beyond the limit get no answer, and the tool gives up. */
-    void asked(Inspected question) {
+    void asked(InspectionRequested question) {
         if (waiting.get() >= MOST_WAITING) return;
         waiting.incrementAndGet();
         lanes.execute("inspections", () -> {
             waiting.decrementAndGet();
-            byte[] report = allowed ? report(question.member()).encoded() : REFUSED;
-            driver.command(new NodeCommand.AnswerInspection(question.stream(), report));
+            byte[] report = allowed ? report(question.member()).encode() : REFUSED;
+            driver.command(new NodeCommand.RespondToInspection(question.stream(), report));
         });
     }
 
-    private Report report(String wanted) {
+    private InspectionReport report(String wanted) {
         List<Member> all = node.members();
-        List<Report.Known> shown = all.stream()
+        List<InspectionReport.MemberInfo> shown = all.stream()
                 .filter(each -> wanted.isEmpty() || each.name().equals(wanted))
                 .limit(MOST_MEMBERS)
                 .map(each -> known(each, !wanted.isEmpty()))
@@ -52,12 +52,13 @@ final class Inspections {
                 .map(Member::address)
                 .orElse(node.address())
                 .toString();
-        return new Report(node.name(), address, node.problem().orElse(null), all.size(), shown, node.counters());
+        return new InspectionReport(
+                node.name(), address, node.problem().orElse(null), all.size(), shown, node.counters());
     }
 
-    private Report.Known known(Member member, boolean whole) {
+    private InspectionReport.MemberInfo known(Member member, boolean whole) {
         List<Evidence> why = whole || member.status() != Status.ALIVE ? node.why(member.name()) : List.of();
-        return new Report.Known(
+        return new InspectionReport.MemberInfo(
                 member.name(),
                 member.status().name().toLowerCase(Locale.ROOT),
                 member.address().toString(),

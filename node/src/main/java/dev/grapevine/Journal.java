@@ -1,17 +1,17 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Event;
-import dev.grapevine.membership.MembershipEvent.Duplicate;
 import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipEvent.NameConflict;
 import dev.grapevine.membership.MembershipEvent.PathBroken;
 import dev.grapevine.membership.MembershipEvent.Paused;
+import dev.grapevine.membership.MembershipEvent.Quarantined;
 import dev.grapevine.membership.MembershipEvent.Rejoined;
-import dev.grapevine.membership.MembershipEvent.Restrained;
-import dev.grapevine.membership.MembershipEvent.StormBegan;
-import dev.grapevine.membership.MembershipEvent.StormEnded;
-import dev.grapevine.stack.NodeEvent.Refused;
+import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
+import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
+import dev.grapevine.stack.NodeEvent.PacketsRejected;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +71,7 @@ final class Journal {
                         broken.restored() ? Level.INFO : Level.WARN,
                         broken.member().name() + " answers by "
                                 + (broken.restored() ? "" : "one path only, not by ")
-                                + broken.broken().name().toLowerCase(Locale.ROOT)
+                                + broken.probeType().name().toLowerCase(Locale.ROOT)
                                 + (broken.restored() ? " again" : ""));
             case Isolated cut ->
                 write(
@@ -80,46 +80,47 @@ final class Journal {
                                 + ": this node may be cut off, or its seeds do not run");
             case Rejoined again ->
                 write(Level.INFO, again.from() + " answers after " + seconds(again.silentNanos()) + " of silence");
-            case StormBegan storm ->
+            case SelfPreservationStarted storm ->
                 write(
                         Level.WARN,
                         storm.suspects() + " of " + storm.viewSize()
                                 + " members cannot be reached: none is removed until this is over");
-            case StormEnded over ->
-                write(Level.INFO, "members can be reached again after " + seconds(over.tookNanos()));
-            case Duplicate twin -> write(Level.ERROR, twin.sentence());
-            case Restrained restrained ->
+            case SelfPreservationEnded over ->
+                write(Level.INFO, "members can be reached again after " + seconds(over.durationNanos()));
+            case NameConflict twin -> write(Level.ERROR, twin.message());
+            case Quarantined restrained ->
                 write(
                         Level.WARN,
-                        "the others found this node failed " + restrained.falls()
-                                + " times: it returns when it has been well for " + seconds(restrained.wellNanos()));
+                        "the others found this node failed " + restrained.failures()
+                                + " times: it returns when it has been well for "
+                                + seconds(restrained.holdDownNanos()));
             case Paused paused
-            when paused.lostNanos() >= WINDOW_NANOS ->
+            when paused.pauseNanos() >= WINDOW_NANOS ->
                 write(
                         Level.WARN,
-                        "this process did not run for " + seconds(paused.lostNanos())
+                        "this process did not run for " + seconds(paused.pauseNanos())
                                 + " (garbage collection, a suspended machine, too little processor time)");
-            case Refused refused -> write(Level.WARN, sentence(refused));
+            case PacketsRejected refused -> write(Level.WARN, sentence(refused));
             case TopicEvent.Lost lost ->
                 write(
                         Level.WARN,
                         "messages " + lost.first() + " to " + lost.last() + " of "
-                                + lost.source().origin() + " on the topic "
-                                + lost.source().topic() + " are lost here");
+                                + lost.publisher().origin() + " on the topic "
+                                + lost.publisher().topic() + " are lost here");
             case TopicEvent.Missed missed ->
                 write(
                         Level.WARN,
-                        "this node was away for " + seconds(missed.awayNanos())
+                        "this node was away for " + seconds(missed.outageNanos())
                                 + ": nobody remembers any more which messages it has missed");
             default -> {}
         }
     }
 
-    private static String sentence(Refused refused) {
+    private static String sentence(PacketsRejected refused) {
         String what = switch (refused.reason()) {
             case UNKNOWN_KEY -> "are sealed with a key that this node does not have";
-            case BAD_SEAL -> "are forged or damaged, or their key differs from ours";
-            case WRONG_PROTECTION -> "are sealed where this node speaks in clear, or the other way round";
+            case DECRYPTION_FAILED -> "are forged or damaged, or their key differs from ours";
+            case ENCRYPTION_MISMATCH -> "are sealed where this node speaks in clear, or the other way round";
             case OTHER_CLUSTER -> "belong to a cluster of another name";
             case UNKNOWN_VERSION -> "speak another version of the protocol";
             default -> "cannot be read (" + refused.reason() + ")";
@@ -136,7 +137,7 @@ final class Journal {
         }
         Level level = switch (change.kind()) {
             case FAILED -> Level.WARN;
-            case LEFT, RESTARTED, RETURNED, FORGOTTEN -> Level.INFO;
+            case LEFT, RESTARTED, RETURNED, REAPED -> Level.INFO;
             default -> Level.DEBUG;
         };
         if (joined.contains(name)) newMembers();
@@ -144,7 +145,7 @@ final class Journal {
         write(
                 level,
                 name + " " + change.kind().name().toLowerCase(Locale.ROOT) + ": "
-                        + change.evidence().note()
+                        + change.evidence().reason()
                         + (source.isEmpty() || source.equals(name) || source.equals(self)
                                 ? ""
                                 : " (says " + source + ")"));

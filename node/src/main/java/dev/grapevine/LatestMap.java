@@ -1,7 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -35,7 +35,7 @@ public final class LatestMap {
 
     LatestMap(Replica replica, String name) {
         this.replica = replica;
-        this.space = Spaces.latest(name);
+        this.space = Namespaces.lwwMap(name);
     }
 
     /** The value of a key at this node. */

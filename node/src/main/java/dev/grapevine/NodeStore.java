@@ -7,7 +7,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import dev.grapevine.store.DurableLog;
 import dev.grapevine.store.Key;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a node's data on disk: its last generation, addresses of members, and its replicated state as {@link
- * StateEvent.Keep} items. It holds no copy of the state.
+ * StateEvent.Persist} items. It holds no copy of the state.
  */
 final class NodeStore implements AutoCloseable {
     // The keys of replicated state begin with other letters.
@@ -82,7 +82,7 @@ final class NodeStore implements AutoCloseable {
 
     private void put(Key key, byte[] value) {
         own.put(key, value);
-        log.append(List.of(new Stored(key.bytes(), value)));
+        log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
 
     /** The addresses stored last. */
@@ -99,20 +99,21 @@ final class NodeStore implements AutoCloseable {
 
     /** Stores an event if it concerns the disk. Called while the node's machine is at rest. */
     void onEvent(Event event) {
-        if (event instanceof NodeEvent.Remember(List<Address> addresses)) {
+        if (event instanceof NodeEvent.KnownPeersChanged(List<Address> addresses)) {
             StringBuilder text = new StringBuilder();
             for (Address each : addresses) text.append(each).append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
-        } else if (event instanceof StateEvent.Keep(List<Stored> items)) log.append(items);
+        } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
         offerAll();
     }
 
     private void offerAll() {
         StateReplica replica = state;
         if (replica == null || !log.wantsAll()) return;
-        List<Stored> small = new ArrayList<>();
-        own.forEach((key, value) -> small.add(new Stored(key.bytes(), value)));
-        log.offer(Stream.concat(small.stream(), replica.kept().stream().map(each -> each.get()))
+        List<StorageRecord> small = new ArrayList<>();
+        own.forEach((key, value) -> small.add(new StorageRecord(key.bytes(), value)));
+        log.offer(Stream.concat(
+                        small.stream(), replica.persistentRecords().stream().map(each -> each.get()))
                 .iterator());
     }
 
@@ -125,7 +126,7 @@ final class NodeStore implements AutoCloseable {
     void restore(StateReplica replica, Consumer<? super Command> node) {
         Iterator<Map.Entry<Key, byte[]>> rest = found.entrySet().iterator();
         while (rest.hasNext()) {
-            List<Stored> piece = new ArrayList<>();
+            List<StorageRecord> piece = new ArrayList<>();
             for (long size = 0; rest.hasNext() && size < PIECE_BYTES; size += take(rest, piece)) {}
             node.accept(new StateCommand.Restore(piece, log.isWhole(), rest.hasNext()));
         }
@@ -134,10 +135,10 @@ final class NodeStore implements AutoCloseable {
     }
 
     // A method of its own, since the JVM compiles a method after a few hundred calls and a loop after 60,000 rounds.
-    private static long take(Iterator<Map.Entry<Key, byte[]>> rest, List<Stored> piece) {
+    private static long take(Iterator<Map.Entry<Key, byte[]>> rest, List<StorageRecord> piece) {
         Map.Entry<Key, byte[]> next = rest.next();
         rest.remove();
-        piece.add(new Stored(next.getKey().bytes(), next.getValue()));
+        piece.add(new StorageRecord(next.getKey().bytes(), next.getValue()));
         return (long) next.getKey().bytes().length + next.getValue().length;
     }
 

@@ -1,9 +1,9 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RefusedException;
-import dev.grapevine.query.Queries;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.query.QueryCommand;
-import dev.grapevine.query.Questioned;
+import dev.grapevine.query.QueryProtocol;
+import dev.grapevine.query.QueryReceived;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -48,17 +48,17 @@ public final class Query {
 
     /** A question to this node. Answer it at most once. */
     public static final class Question {
-        private final Questioned asked;
+        private final QueryReceived asked;
         private final Driver driver;
 
-        Question(Questioned asked, Driver driver) {
+        Question(QueryReceived asked, Driver driver) {
             this.asked = asked;
             this.driver = driver;
         }
 
         /** The name of the member that asks. */
         public String asker() {
-            return asked.asker();
+            return asked.sender();
         }
 
         /** The name of the query. */
@@ -76,9 +76,9 @@ public final class Query {
             return new String(asked.payload(), StandardCharsets.UTF_8);
         }
 
-        /** Answers with up to 1024 bytes. Fails with {@link RefusedException} if the answer is too late or too long. */
+        /** Answers with up to 1024 bytes. Fails with {@link RejectedException} if the answer is too late or too long. */
         public CompletableFuture<Void> answer(byte[] bytes) {
-            return driver.command(new QueryCommand.Answer(asked.asker(), asked.id(), bytes.clone()))
+            return driver.command(new QueryCommand.Respond(asked.sender(), asked.id(), bytes.clone()))
                     .thenAccept(done -> {});
         }
 
@@ -128,15 +128,16 @@ public final class Query {
      * Sends the question.
      *
      * @return the results, once all members have answered or the deadline has passed. Fails with {@link
-     *     RefusedException} if the question exceeds a limit or too many queries are running
+     *     RejectedException} if the question exceeds a limit or too many queries are running
      */
     public CompletableFuture<Result> ask() {
-        return driver.command(new QueryCommand.Ask(name, payload, tags, timeout.toNanos()))
+        return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
                 .thenApply(answer -> {
-                    Queries.Result result = (Queries.Result) answer;
+                    QueryProtocol.Result result = (QueryProtocol.Result) answer;
                     List<Answer> answers = new ArrayList<>();
-                    for (Queries.Answer each : result.answers()) answers.add(new Answer(each.member(), each.payload()));
-                    return new Result(result.asked(), result.acknowledged(), List.copyOf(answers));
+                    for (QueryProtocol.MemberResponse each : result.responses())
+                        answers.add(new Answer(each.member(), each.payload()));
+                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(answers));
                 });
     }
 }

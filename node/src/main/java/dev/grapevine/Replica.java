@@ -2,14 +2,14 @@ package dev.grapevine;
 
 import dev.grapevine.core.Command;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.state.Context;
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
+import dev.grapevine.state.VersionVector;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,7 +44,7 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
         return read(store -> {
             Set<String> names = new TreeSet<>();
             for (Map.Entry<StateKey, Entry> each :
-                    Spaces.entriesOf(store, space).entrySet())
+                    Namespaces.entriesOf(store, space).entrySet())
                 if (each.getValue().hasValue()) names.add(each.getKey().name());
             return names;
         });
@@ -58,7 +58,7 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
      * @param stamped whether the last writer wins
      */
     CompletableFuture<Update> write(
-            Supplier<StateKey> key, byte @Nullable [] value, @Nullable Context seen, boolean stamped) {
+            Supplier<StateKey> key, byte @Nullable [] value, @Nullable VersionVector seen, boolean stamped) {
         byte[] copy = value == null ? null : value.clone();
         try {
             return update(new StateCommand.Write(key.get(), copy, seen == null ? null : seen.bytes(), stamped));
@@ -68,7 +68,7 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
     }
 
     CompletableFuture<Update> update(Command command) {
-        return driver.command(command, answer -> new Update((dev.grapevine.state.Update) answer, driver));
+        return driver.command(command, answer -> new Update((dev.grapevine.state.LocalWrite) answer, driver));
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {
@@ -78,6 +78,6 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
     }
 
     Subscription listen(String space, Predicate<String> names, Consumer<StateEvent.Changed> listener) {
-        return listen(key -> key.space().equals(space) && names.test(key.name()), listener);
+        return listen(key -> key.namespace().equals(space) && names.test(key.name()), listener);
     }
 }

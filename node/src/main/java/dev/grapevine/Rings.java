@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Members without a ring take part as soon as another one has a ring, so that an agent does not hold up the others.
  */
 final class Rings {
-    private static final String FACT = StateKey.RING_FACT;
+    private static final String FACT = StateKey.RING_PREFIX;
     static final int MOST_TAG_BYTES = StateKey.MAX_NAME_BYTES - FACT.length();
     private static final long LOOK_NANOS = 50_000_000; // at most one look in this time
     private static final long AGAIN_NANOS = 500_000_000;
@@ -94,9 +94,9 @@ final class Rings {
     /** Whether {@link #happened} needs this event. */
     static boolean concerns(Event event) {
         return event instanceof StateEvent.Changed change
-                ? change.key().isRingFact() || RingSettings.isFact(change.key())
+                ? change.key().isRingKey() || RingSettings.isFact(change.key())
                 : event instanceof MemberChanged
-                        || event instanceof Paused paused && paused.lostNanos() >= LONG_PAUSE_NANOS;
+                        || event instanceof Paused paused && paused.pauseNanos() >= LONG_PAUSE_NANOS;
     }
 
     /** Called on the loop. Rings have a lane of their own, so that no listener of the application holds them up. */
@@ -140,7 +140,7 @@ final class Rings {
     private void onEvent(Event event) {
         switch (event) {
             case StateEvent.Changed change
-            when change.key().isRingFact() -> {
+            when change.key().isRingKey() -> {
                 byte[] value = Replica.value(change.after());
                 Statement said = value == null ? null : Statement.of(new String(value, StandardCharsets.UTF_8));
                 synchronized (this) {

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Counters;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.CounterState;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,7 +25,7 @@ public final class SharedCounter {
 
     /** The sum of all changes that this node knows. */
     public long value() {
-        return replica.read(store -> Counters.value(store, name));
+        return replica.read(store -> CounterState.value(store, name));
     }
 
     /**
@@ -34,13 +34,13 @@ public final class SharedCounter {
      * @param by at most 2^40 in either direction
      */
     public CompletableFuture<Update> add(long by) {
-        return replica.update(new StateCommand.Count(name, by));
+        return replica.update(new StateCommand.Increment(name, by));
     }
 
     /** Adds a listener for the value. Changes in quick succession may arrive as one. */
     public Subscription listen(LongConsumer listener) {
         AtomicLong last = new AtomicLong(value());
-        return replica.listen(Spaces.counter(name), key -> true, change -> {
+        return replica.listen(Namespaces.counter(name), key -> true, change -> {
             long now = value();
             if (last.getAndSet(now) != now) listener.accept(now);
         });

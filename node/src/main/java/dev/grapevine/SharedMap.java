@@ -1,10 +1,10 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Context;
 import dev.grapevine.state.Entry;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.Sibling;
-import dev.grapevine.state.Spaces;
 import dev.grapevine.state.StateKey;
+import dev.grapevine.state.VersionVector;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,10 +28,10 @@ public final class SharedMap {
     /** The present values of a key at this node. Pass this object to a write that is based on it. */
     public static final class Read {
         private final List<byte[]> values = new ArrayList<>();
-        private final Context context;
+        private final VersionVector context;
 
         private Read(@Nullable Entry entry) {
-            context = entry == null ? Context.EMPTY : entry.context();
+            context = entry == null ? VersionVector.EMPTY : entry.context();
             if (entry != null)
                 for (Sibling each : entry.siblings())
                     values.add(each.value().bytes().clone());
@@ -68,7 +68,7 @@ public final class SharedMap {
 
     SharedMap(Replica replica, String name) {
         this.replica = replica;
-        this.space = Spaces.shared(name);
+        this.space = Namespaces.multiValueMap(name);
     }
 
     /** The present values of a key at this node. */

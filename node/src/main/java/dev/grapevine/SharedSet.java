@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +25,7 @@ public final class SharedSet {
 
     SharedSet(Replica replica, String name) {
         this.replica = replica;
-        this.space = Spaces.set(name);
+        this.space = Namespaces.set(name);
     }
 
     /** Whether this node sees the element in the set. */

@@ -31,14 +31,14 @@ public final class State {
     public Subscription onConvergence(Consumer<? super Convergence> listener) {
         Subscription subscription = replica.listeners().add(event -> {
             if (event instanceof StateEvent.Changed) follow(); // tracking stops after a minute
-            if (event instanceof StateEvent.Converging(Convergence now)) listener.accept(now);
+            if (event instanceof StateEvent.ConvergenceChanged(Convergence now)) listener.accept(now);
         });
         follow();
         return subscription;
     }
 
     private void follow() {
-        replica.driver().command(new StateCommand.Follow());
+        replica.driver().command(new StateCommand.TrackConvergence());
     }
 
     /** Equal on nodes that show the same facts and shared entries. */

@@ -1,9 +1,9 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.topic.Source;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import java.nio.charset.StandardCharsets;
@@ -63,11 +63,11 @@ public final class Topic {
     public static final class Publication {
         private static final long FIRST_LOOK_MILLIS = 4;
 
-        private final Source source;
+        private final PublisherId source;
         private final long sequence;
         private final Driver driver;
 
-        private Publication(Source source, long sequence, Driver driver) {
+        private Publication(PublisherId source, long sequence, Driver driver) {
             this.source = source;
             this.sequence = sequence;
             this.driver = driver;
@@ -80,12 +80,12 @@ public final class Topic {
 
         /**
          * How many members have reported this message so far. The first call asks them to report. Fails with {@link
-         * RefusedException} after the retention window. Members do not report {@link Guarantee#BEST_EFFORT} messages.
+         * RejectedException} after the retention window. Members do not report {@link Guarantee#BEST_EFFORT} messages.
          */
         public CompletableFuture<Delivery> delivery() {
-            return driver.command(new TopicCommand.Ask(source, sequence), answer -> {
+            return driver.command(new TopicCommand.CountDeliveries(source, sequence), answer -> {
                 TopicCommand.Delivery now = (TopicCommand.Delivery) answer;
-                return new Delivery(now.have(), now.view());
+                return new Delivery(now.received(), now.members());
             });
         }
 
@@ -96,7 +96,7 @@ public final class Topic {
         public CompletableFuture<Delivery> awaitDelivered() {
             if (source.guarantee() == Guarantee.BEST_EFFORT)
                 return CompletableFuture.failedFuture(
-                        new RefusedException("members do not report best-effort messages: choose another guarantee"));
+                        new RejectedException("members do not report best-effort messages: choose another guarantee"));
             return awaitDelivered(FIRST_LOOK_MILLIS);
         }
 
@@ -119,11 +119,11 @@ public final class Topic {
     private final int retentionMillis;
 
     Topic(Listeners listeners, Driver driver, String name) {
-        this(listeners, driver, name, Guarantee.REPAIRED, 60_000);
+        this(listeners, driver, name, Guarantee.RELIABLE, 60_000);
     }
 
     private Topic(Listeners listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
-        new Source(name, "x", 0, guarantee, retentionMillis); // checks the limits
+        new PublisherId(name, "x", 0, guarantee, retentionMillis); // checks the limits
         this.listeners = listeners;
         this.driver = driver;
         this.name = name;
@@ -141,7 +141,7 @@ public final class Topic {
         return guarantee;
     }
 
-    /** The same topic with another guarantee for published messages; the default is {@link Guarantee#REPAIRED}. */
+    /** The same topic with another guarantee for published messages; the default is {@link Guarantee#RELIABLE}. */
     public Topic withGuarantee(Guarantee guarantee) {
         return new Topic(listeners, driver, name, guarantee, retentionMillis);
     }
@@ -153,7 +153,7 @@ public final class Topic {
      * @param retention up to a day; the default is a minute
      */
     public Topic withRetention(Duration retention) {
-        if (retention.isNegative() || retention.toMillis() > Source.MAX_RETENTION_MILLIS)
+        if (retention.isNegative() || retention.toMillis() > PublisherId.MAX_RETENTION_MILLIS)
             throw new IllegalArgumentException("a retention of " + retention + " is not between nothing and a day");
         return new Topic(listeners, driver, name, guarantee, (int) retention.toMillis());
     }
@@ -168,14 +168,14 @@ public final class Topic {
      * large ones from each other in checked chunks.
      *
      * @return completes once the message is on its way. This takes longer while the members next to this node have too
-     *     many unconfirmed messages. Fails with {@link RefusedException} if too many messages wait
+     *     many unconfirmed messages. Fails with {@link RejectedException} if too many messages wait
      * @throws IllegalArgumentException above 64 MiB
      */
     public CompletableFuture<Publication> publish(byte[] bytes) {
         TopicCommand command = new TopicCommand.Publish(name, guarantee, retentionMillis, bytes.clone());
         return driver.command(command, answer -> {
             TopicCommand.Published published = (TopicCommand.Published) answer;
-            return new Publication(published.source(), published.sequence(), driver);
+            return new Publication(published.publisher(), published.sequence(), driver);
         });
     }
 
@@ -186,9 +186,9 @@ public final class Topic {
     public Subscription subscribe(Consumer<? super Message> listener) {
         return listeners.add(event -> {
             if (event instanceof TopicEvent.Delivered arrived
-                    && arrived.source().topic().equals(name))
+                    && arrived.publisher().topic().equals(name))
                 listener.accept(new Message(
-                        arrived.source().origin(),
+                        arrived.publisher().origin(),
                         arrived.sequence(),
                         arrived.bytes().clone(),
                         driver.instant(arrived.atNanos())));
@@ -201,7 +201,7 @@ public final class Topic {
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
         return listeners.add(event -> {
-            if (event instanceof TopicEvent.Lost(Source source, long first, long last)
+            if (event instanceof TopicEvent.Lost(PublisherId source, long first, long last)
                     && source.topic().equals(name)) listener.accept(new Loss(source.origin(), first, last));
             if (event instanceof TopicEvent.Missed) listener.accept(new Loss("", 0, 0));
         });

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.state.SeenBy;
+import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.util.concurrent.CompletableFuture;
@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
  * have it.
  */
 public final class Update {
-    private final dev.grapevine.state.Update update;
+    private final dev.grapevine.state.LocalWrite update;
     private final Driver driver;
 
-    Update(dev.grapevine.state.Update update, Driver driver) {
+    Update(dev.grapevine.state.LocalWrite update, Driver driver) {
         this.update = update;
         this.driver = driver;
     }
@@ -49,9 +49,9 @@ public final class Update {
     }
 
     private CompletableFuture<Seen> await(int members) {
-        return driver.command(new StateCommand.Await(update, members), answer -> {
-            SeenBy by = (SeenBy) answer;
-            return new Seen(by.members(), by.seen(), by.viewChanged());
+        return driver.command(new StateCommand.AwaitReplication(update, members), answer -> {
+            ReplicationProgress by = (ReplicationProgress) answer;
+            return new Seen(by.members(), by.replicas(), by.viewChanged());
         });
     }
 
@@ -59,7 +59,8 @@ public final class Update {
     @Override
     public String toString() {
         StateKey key = update.key();
-        String collection = key.isShared() ? key.space().substring(1) : key.owner(); // without the letter for its kind
+        String collection =
+                key.isShared() ? key.namespace().substring(1) : key.owner(); // without the letter for its kind
         return collection + "/" + key.name() + ":" + update.version();
     }
 }

@@ -1,9 +1,9 @@
 package dev.grapevine;
 
 import dev.grapevine.core.Event;
-import dev.grapevine.rpc.Called;
+import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.runtime.Tap;
-import dev.grapevine.stack.NodeEvent.Inspected;
+import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class Watch implements Tap {
     public boolean wants(Event event) {
         if (keeper != null) keeper.accept(event);
         if (journal != null) journal.happened(event);
-        boolean isRequest = event instanceof Called || event instanceof Inspected;
+        boolean isRequest = event instanceof RequestReceived || event instanceof InspectionRequested;
         if (isRequest || Rings.concerns(event)) toLibrary(event);
         return !isRequest && !listeners.isEmpty();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.grapevine.core.AggregateResult;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ class AggregateTest {
                                         "a" + i, "127.0.0.1:" + nodes.get(0).port()));
             for (Grapevine node : nodes) node.awaitMembers(4, Duration.ofSeconds(20));
             assertThatThrownBy(() -> nodes.get(0).aggregate("load").read().get(10, TimeUnit.SECONDS))
-                    .hasCauseInstanceOf(RefusedException.class);
+                    .hasCauseInstanceOf(RejectedException.class);
             List<CompletableFuture<AggregateResult>> results = new ArrayList<>();
             for (Grapevine node : nodes) {
                 CompletableFuture<AggregateResult> result = new CompletableFuture<>();
@@ -41,7 +41,7 @@ class AggregateTest {
                 assertThat(result.count()).isCloseTo(3, within(0.01));
                 assertThat(result.nodes()).isCloseTo(4, within(0.01));
                 assertThat(result.max()).isEqualTo(12);
-                assertThat(result.spread().quantile(0.5)).isCloseTo(11, within(0.3));
+                assertThat(result.distribution().quantile(0.5)).isCloseTo(11, within(0.3));
             }
         } finally {
             for (Grapevine node : nodes) node.close();

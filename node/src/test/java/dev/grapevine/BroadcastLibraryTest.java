@@ -24,7 +24,7 @@ class BroadcastLibraryTest {
             b.awaitMembers(2, LONG);
             LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
             b.topic("deploy").subscribe(message -> received.add(message.sequence() + " " + message.text()));
-            Topic topic = a.topic("deploy").withGuarantee(Guarantee.ORDERED);
+            Topic topic = a.topic("deploy").withGuarantee(Guarantee.FIFO);
             Topic.Publication first = topic.publish("one").get(60, TimeUnit.SECONDS);
             topic.publish("two").get(60, TimeUnit.SECONDS);
             assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("1 one");

@@ -207,7 +207,7 @@ class GrapevineTest {
             // The machine publishes addresses at most once a minute, so store one by hand.
             try (NodeStore store = new NodeStore(own, Duration.ofDays(1))) {
                 assertThat(store.nextGeneration(0)).isEqualTo(first + 1);
-                store.onEvent(new NodeEvent.Remember(List.of(a.address())));
+                store.onEvent(new NodeEvent.KnownPeersChanged(List.of(a.address())));
             }
             try (Grapevine again = local("b").directory(own).start()) {
                 again.awaitMembers(2, SOON);

@@ -9,7 +9,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.stack.NodeEvent.Refused;
+import dev.grapevine.stack.NodeEvent.PacketsRejected;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -39,7 +39,7 @@ class JournalTest {
         journal.happened(change(Kind.JOINED, "b", Status.ALIVE, "b"));
         journal.happened(change(Kind.SUSPECTED, "b", Status.SUSPECT, "c"));
         journal.happened(change(Kind.FAILED, "b", Status.FAILED, "c"));
-        journal.happened(new Refused(PEER, Reason.UNKNOWN_KEY, 3));
+        journal.happened(new PacketsRejected(PEER, Reason.UNKNOWN_KEY, 3));
         assertThat(next()).isEqualTo("INFO new members: b");
         assertThat(next()).isEqualTo("WARN b failed: no probe was answered (says c)");
         assertThat(next())

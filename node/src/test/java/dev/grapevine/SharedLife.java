@@ -4,12 +4,12 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateMessage;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * it is killed and reports how far it is stored.
  */
 final class SharedLife implements AutoCloseable {
-    private static final String SPACE = Spaces.shared("kept");
+    private static final String SPACE = Namespaces.multiValueMap("kept");
     private static final int KEYS = 40;
 
     final StateReplica replica;
@@ -54,14 +54,14 @@ final class SharedLife implements AutoCloseable {
                 generation,
                 new StateSettings(100_000_000L, 10_000_000_000L, 1 << 20, 1_000_000, 256 << 20, 1e6),
                 new SplittableRandom(generation));
-        replica.keep();
+        replica.enablePersistence();
         entries.restore(replica, command -> {
-            if (command instanceof StateCommand.Restore restore) give(new Input.Commanded<>(0, restore));
+            if (command instanceof StateCommand.Restore restore) give(new Input.CommandReceived<>(0, restore));
         });
     }
 
     /** A node that knows only itself. */
-    private record Alone(long nowNanos, Member self) implements Moment {
+    private record Alone(long nowNanos, Member self) implements ProtocolContext {
         @Override
         public long epochMillis() {
             return nowNanos / 1_000_000;
@@ -78,22 +78,22 @@ final class SharedLife implements AutoCloseable {
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             return List.of();
         }
 
         @Override
-        public Roster roster() {
-            return Roster.EMPTY;
+        public MemberSnapshot snapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public Roster rosterNow() {
-            return Roster.EMPTY;
+        public MemberSnapshot freshSnapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return 1200;
         }
     }
@@ -118,7 +118,7 @@ final class SharedLife implements AutoCloseable {
     void step(int step) {
         nowNanos += 10_000_000;
         byte[] value = removes(step) ? null : value(step);
-        give(new Input.Commanded<>(step, new StateCommand.Write(key(step), value, null, false)));
+        give(new Input.CommandReceived<>(step, new StateCommand.Write(key(step), value, null, false)));
         if (replica.nextDeadlineNanos() <= nowNanos) give(new Input.Tick<>());
     }
 

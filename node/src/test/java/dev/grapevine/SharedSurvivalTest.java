@@ -30,7 +30,8 @@ class SharedSurvivalTest {
     /** Compares what a new process found with what the one before can have written. */
     private static void check(
             SharedLife now, Map<StateKey, Integer> before, Origin earlier, int first, int stored, int most) {
-        int counted = first + (int) now.replica.store().seen(earlier); // the first step that does not count as seen
+        int counted =
+                first + (int) now.replica.store().visibleVersion(earlier); // the first step that does not count as seen
         assertThat(counted).isGreaterThanOrEqualTo(stored).isLessThanOrEqualTo(most);
         Map<StateKey, Integer> shown = now.shown();
         TreeMap<StateKey, Integer> all = new TreeMap<>(before);

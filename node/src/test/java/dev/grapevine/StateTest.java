@@ -126,10 +126,10 @@ class StateTest {
         a.facts().put("role", "primary").get(20, TimeUnit.SECONDS);
         CompletableFuture<Convergence> all = new CompletableFuture<>();
         a.state().onConvergence(now -> {
-            if (now.upToDate() == 2 && now.oldestUnseenNanos() == 0) all.complete(now);
+            if (now.upToDate() == 2 && now.lagNanos() == 0) all.complete(now);
         });
         a.counter("visits").add(1).get(20, TimeUnit.SECONDS);
-        assertThat(all.get(20, TimeUnit.SECONDS).share()).isEqualTo(1);
+        assertThat(all.get(20, TimeUnit.SECONDS).fraction()).isEqualTo(1);
         assertThat(b.facts().text("a", "role")).contains("primary");
         assertThat(a.state().convergence().upToDate()).isEqualTo(2);
     }

@@ -97,7 +97,7 @@ final class Catalog {
             case MemberChanged change
             when change.kind() == Kind.FAILED -> failed.put(change.member().name(), System.nanoTime());
             case MemberChanged change
-            when change.member().isLive() || change.kind() == Kind.FORGOTTEN ->
+            when change.member().isLive() || change.kind() == Kind.REAPED ->
                 failed.remove(change.member().name());
             case Isolated alone -> cutOff(System.nanoTime() - alone.silentNanos());
             case Rejoined again -> cutOff(null);
@@ -184,7 +184,8 @@ final class Catalog {
         // It is this agent that nobody reaches. What it knew before is the better guess.
         return all.stream()
                 .map(each -> failed.getOrDefault(each.node().name(), since) - since > 0
-                        ? new Instance(each.node().as(Status.ALIVE, each.node().incarnation()), each.service())
+                        ? new Instance(
+                                each.node().withStatus(Status.ALIVE, each.node().incarnation()), each.service())
                         : each)
                 .toList();
     }

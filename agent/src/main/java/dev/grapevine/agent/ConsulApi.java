@@ -125,7 +125,7 @@ final class ConsulApi implements HttpApi.Part {
                                 "Server",
                                 false,
                                 "Version",
-                                Version.text()),
+                                Version.current()),
                 "Member", member(self),
                 "Meta", self.tags().asMap(),
                 "Stats", object("grapevine", node.counters()));

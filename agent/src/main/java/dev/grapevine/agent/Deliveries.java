@@ -43,7 +43,7 @@ final class Deliveries {
         if (!(event instanceof Delivered delivered)) return;
         // Its bytes may be many, and nobody asks for them here.
         Delivered light = new Delivered(
-                delivered.source(),
+                delivered.publisher(),
                 delivered.sequence(),
                 new byte[0],
                 delivered.from(),
@@ -64,8 +64,8 @@ final class Deliveries {
         synchronized (last) {
             for (Delivered each : last)
                 if (each.sequence() == wanted.sequence()
-                        && each.source().topic().equals(wanted.topic())
-                        && each.source().origin().equals(wanted.origin()))
+                        && each.publisher().topic().equals(wanted.topic())
+                        && each.publisher().origin().equals(wanted.origin()))
                     return new Arrival(
                             each.hops() == 0 ? "" : name(each),
                             each.hops(),

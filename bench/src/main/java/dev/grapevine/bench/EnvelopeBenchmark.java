@@ -47,9 +47,9 @@ public class EnvelopeBenchmark {
     @Benchmark
     public ByteBuffer send() {
         outgoing.clear();
-        envelope.open(outgoing);
+        envelope.beginPacket(outgoing);
         outgoing.put(content);
-        envelope.close(outgoing, 0);
+        envelope.finishPacket(outgoing, 0);
         return outgoing;
     }
 

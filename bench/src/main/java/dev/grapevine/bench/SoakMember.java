@@ -67,7 +67,7 @@ public final class SoakMember {
     }
 
     private static Topic news(Grapevine from) {
-        return from.topic("news").withGuarantee(Guarantee.ORDERED).withRetention(Duration.ofMinutes(10));
+        return from.topic("news").withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10));
     }
 
     private void listen(Grapevine starting) {

@@ -4,10 +4,10 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateMessage;
@@ -45,7 +45,7 @@ public class StateDeltaBenchmark {
     private static final Address PEER = Address.loopback(1);
 
     /** A node that knows only itself. */
-    private record Alone(long nowNanos, Member self) implements Moment {
+    private record Alone(long nowNanos, Member self) implements ProtocolContext {
         @Override
         public long epochMillis() {
             return nowNanos / 1_000_000;
@@ -62,22 +62,22 @@ public class StateDeltaBenchmark {
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             return List.of();
         }
 
         @Override
-        public Roster roster() {
-            return Roster.EMPTY;
+        public MemberSnapshot snapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public Roster rosterNow() {
-            return Roster.EMPTY;
+        public MemberSnapshot freshSnapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return 1200;
         }
     }
@@ -102,13 +102,13 @@ public class StateDeltaBenchmark {
         for (int i = 0; i < FACTS; i++) {
             nowNanos += 1_000_000;
             replica.handle(
-                    new Input.Commanded<>(
-                            i, new StateCommand.Write(StateKey.fact("a", "key-" + i), new byte[16], null, false)),
+                    new Input.CommandReceived<>(
+                            i, new StateCommand.Write(StateKey.nodeState("a", "key-" + i), new byte[16], null, false)),
                     new Alone(nowNanos, self),
                     effects);
             effects.clear();
         }
-        long origin = replica.factsOrigin().hash();
+        long origin = replica.nodeStateOrigin().hash();
         ask = new Input.Received<>(
                 PEER, new StateMessage.Request(List.of(new StateMessage.Mark(origin, FACTS - lacking, 0))));
     }

@@ -1,7 +1,7 @@
 package dev.grapevine.bench;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.topic.Source;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicMessage;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
@@ -27,7 +27,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class TopicBenchmark {
-    private static final Source SOURCE = new Source("topic", "publisher", 1, Guarantee.REPAIRED, 60_000);
+    private static final PublisherId SOURCE = new PublisherId("topic", "publisher", 1, Guarantee.RELIABLE, 60_000);
 
     private final TopicMessage payload =
             new TopicMessage.Payload(SOURCE.key(), SOURCE, 1_000, 3, 2, false, new byte[128], null);

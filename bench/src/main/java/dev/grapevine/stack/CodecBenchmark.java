@@ -2,7 +2,7 @@ package dev.grapevine.stack;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effects;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
@@ -76,16 +76,16 @@ public class CodecBenchmark {
                         null,
                         1,
                         times,
-                        new RumorSettings(times.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                        new RumorSettings(times.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                         List.of(),
-                        PartSettings.DEFAULT),
+                        ProtocolSettings.DEFAULT),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
     }
 
     private static ByteBuffer encoded(Message message) {
-        ByteBuffer bytes = ByteBuffer.allocate(Part.of(message).sizeBytes());
-        Part.of(message).put(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(message).sizeBytes());
+        TypedMessage.of(message).put(bytes);
         return bytes.flip();
     }
 
@@ -97,21 +97,21 @@ public class CodecBenchmark {
         effects.clear();
         Message toNode = new Message.Ping(300, member(0).identityTag(), 1);
         ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
-        clear.open(packet);
-        Part.of(toNode).put(packet);
-        clear.close(packet, 0);
+        clear.beginPacket(packet);
+        TypedMessage.of(toNode).put(packet);
+        clear.finishPacket(packet, 0);
         pingPacket = ByteBuffer.wrap(Arrays.copyOf(packet.array(), packet.position()));
     }
 
     @Benchmark
     public ByteBuffer encodePing() {
-        Part.of(ping).put(outgoing.clear());
+        TypedMessage.of(ping).put(outgoing.clear());
         return outgoing;
     }
 
     @Benchmark
     public ByteBuffer encodeUpdate() {
-        Part.of(alive).put(outgoing.clear());
+        TypedMessage.of(alive).put(outgoing.clear());
         return outgoing;
     }
 
@@ -137,24 +137,24 @@ public class CodecBenchmark {
     /** Fills a packet with updates, to the byte, in clear. */
     @Benchmark
     public int pack() {
-        return pack(clear, Envelope.CLEAR_BYTES);
+        return pack(clear, Envelope.PLAINTEXT_OVERHEAD_BYTES);
     }
 
     /** As above, sealed. */
     @Benchmark
     public int packAndSeal() {
-        return pack(sealed, Envelope.SEALED_BYTES);
+        return pack(sealed, Envelope.ENCRYPTED_OVERHEAD_BYTES);
     }
 
     private int pack(Envelope envelope, int overheadBytes) {
-        envelope.open(outgoing.clear());
-        int end = PACKET_BYTES - (overheadBytes == Envelope.SEALED_BYTES ? Envelope.SEAL_TRAILER_BYTES : 0);
+        envelope.beginPacket(outgoing.clear());
+        int end = PACKET_BYTES - (overheadBytes == Envelope.ENCRYPTED_OVERHEAD_BYTES ? Envelope.TAG_BYTES : 0);
         int packed = 0;
-        while (outgoing.position() + Part.of(updates[packed]).sizeBytes() <= end) {
-            Part.of(updates[packed]).put(outgoing);
+        while (outgoing.position() + TypedMessage.of(updates[packed]).sizeBytes() <= end) {
+            TypedMessage.of(updates[packed]).put(outgoing);
             packed++;
         }
-        envelope.close(outgoing, 0);
+        envelope.finishPacket(outgoing, 0);
         return packed;
     }
 

@@ -11,7 +11,7 @@ import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.replay.ReplayCommand;
 import dev.grapevine.cli.sim.AdviseCommand;
 import dev.grapevine.cli.sim.ScenarioOptions;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Version;
 import dev.grapevine.serf.agent.SerfCommands;
 import dev.grapevine.serf.agent.SerfMain;
@@ -81,8 +81,8 @@ public final class Main {
         @Override
         public String[] getVersion() {
             return new String[] {
-                "grapevine " + Version.text() + " on Java " + Runtime.version() + " (" + System.getProperty("os.name")
-                        + ", " + System.getProperty("os.arch") + ")"
+                "grapevine " + Version.current() + " on Java " + Runtime.version() + " ("
+                        + System.getProperty("os.name") + ", " + System.getProperty("os.arch") + ")"
             };
         }
     }
@@ -140,7 +140,7 @@ public final class Main {
                 .registerConverter(Integer.class, new Numbers.Whole())
                 .registerConverter(double.class, new Numbers.Share())
                 .registerConverter(Duration.class, new Numbers.Time())
-                .registerConverter(Exchange.class, new DemoCommand.ExchangeConverter())
+                .registerConverter(GossipMode.class, new DemoCommand.ExchangeConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(errors)
                 .setExecutionExceptionHandler(errors);

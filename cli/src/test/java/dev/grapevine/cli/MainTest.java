@@ -21,7 +21,7 @@ class MainTest {
     void theVersionNamesTheBuildAndTheJava() {
         assertThat(run("--version")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
-                .startsWith("grapevine " + Version.text() + " on Java " + Runtime.version())
+                .startsWith("grapevine " + Version.current() + " on Java " + Runtime.version())
                 .doesNotContain("${");
         assertThat(err.toString()).isEmpty();
     }

@@ -27,9 +27,9 @@ public record AggregateMessage(
     static final double MAX_SHARE = 1e30; // of nodes, and in a bucket
 
     @Override
-    public AggregateMessage pass(Fields f) {
+    public AggregateMessage visitFields(Fields f) {
         return new AggregateMessage(
-                f.text(name, 1, MAX_NAME_BYTES),
+                f.string(name, 1, MAX_NAME_BYTES),
                 f.varint(epoch, 0, MAX_EPOCH),
                 f.flag(isFlow),
                 f.varint(sequence, 0, Integer.MAX_VALUE),
@@ -50,8 +50,8 @@ public record AggregateMessage(
      * @throws MalformedPacketException if these bytes are no message, too long, or a number is out of range
      */
     public static AggregateMessage decode(ByteBuffer from) {
-        Fields f = Fields.from(from);
-        AggregateMessage message = new AggregateMessage("", 0, false, 0, 0, Mass.NO_VALUE, 0, 0).pass(f);
+        Fields f = Fields.reader(from);
+        AggregateMessage message = new AggregateMessage("", 0, false, 0, 0, Mass.NO_VALUE, 0, 0).visitFields(f);
         f.check(!from.hasRemaining());
         return message;
     }

@@ -3,8 +3,8 @@ package dev.grapevine.aggregate;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.core.Timers;
-import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Wire;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -159,13 +159,15 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     @Override
     public void handle(
-            Input<AggregateMessage, AggregateCommand> input, Moment moment, List<Effect<AggregateMessage>> effects) {
+            Input<AggregateMessage, AggregateCommand> input,
+            ProtocolContext moment,
+            List<Effect<AggregateMessage>> effects) {
         this.effects = effects;
         nowNanos = moment.nowNanos();
         switch (input) {
             case Input.Received(Address from, AggregateMessage message) -> received(from, message);
-            case Input.Commanded(long id, AggregateCommand command) ->
-                effects.add(new Effect.Answer<>(id, answer(command)));
+            case Input.CommandReceived(long id, AggregateCommand command) ->
+                effects.add(new Effect.Complete<>(id, answer(command)));
             case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(moment);
             default -> {} // peers are drawn when they are needed, and each epoch starts afresh
         }
@@ -192,7 +194,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         return true;
     }
 
-    private void tick(Moment moment) {
+    private void tick(ProtocolContext moment) {
         for (Timer due; (due = timers.pollDue(nowNanos)) != null; ) {
             switch (due) {
                 case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, moment);
@@ -264,12 +266,12 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregates.remove(aggregate.name);
     }
 
-    private void cycle(Aggregate aggregate, Moment moment) {
+    private void cycle(Aggregate aggregate, ProtocolContext moment) {
         timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
         if (aggregate.cycles >= cyclesPerEpoch) complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;
-        for (Address peer : moment.sample(1)) offer(aggregate, peer);
+        for (Address peer : moment.samplePeers(1)) offer(aggregate, peer);
     }
 
     private void offer(Aggregate aggregate, Address peer) {

@@ -71,11 +71,11 @@ public record Histogram(int[] keys, double[] shares) {
     /** Passes for each bucket the distance of its key from the one before, and its share as a float. */
     Histogram pass(Fields f) {
         int size = f.count(keys.length, MAX_BUCKETS, 5);
-        Histogram passed = f.reads() ? new Histogram(new int[size], new double[size]) : this;
+        Histogram passed = f.isReading() ? new Histogram(new int[size], new double[size]) : this;
         for (int i = 0, before = 0; i < size; before = passed.keys[i++]) {
             long key = before + f.signed(passed.keys[i] - before);
             float share = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.shares[i])));
-            if (!f.reads()) continue;
+            if (!f.isReading()) continue;
             f.check((i == 0 || key > before) && key == (int) key && Math.abs(share) <= AggregateMessage.MAX_SHARE);
             passed.keys[i] = (int) key;
             passed.shares[i] = share;
@@ -84,11 +84,12 @@ public record Histogram(int[] keys, double[] shares) {
     }
 
     /** The buckets that are not empty, with values limited to {@code min} and {@code max}. */
-    AggregateResult.Spread spread(double min, double max) {
-        List<AggregateResult.Spread.Bucket> buckets = new ArrayList<>();
+    AggregateResult.Distribution spread(double min, double max) {
+        List<AggregateResult.Distribution.Bucket> buckets = new ArrayList<>();
         for (int i = 0; i < keys.length; i++)
             if (shares[i] > 0)
-                buckets.add(new AggregateResult.Spread.Bucket(Math.max(min, Math.min(max, value(keys[i]))), shares[i]));
-        return new AggregateResult.Spread(buckets);
+                buckets.add(new AggregateResult.Distribution.Bucket(
+                        Math.max(min, Math.min(max, value(keys[i]))), shares[i]));
+        return new AggregateResult.Distribution(buckets);
     }
 }

@@ -8,5 +8,5 @@ public sealed interface CoordinateCommand extends Command {
      * Estimates the round trip between two members. Answered with a {@link Long} of nanoseconds; refused if a member is
      * unknown or does not send its coordinate.
      */
-    record RoundTrip(String one, String other) implements CoordinateCommand {}
+    record RoundTrip(String from, String to) implements CoordinateCommand {}
 }

@@ -17,8 +17,8 @@ public record CoordinateMessage(@Nullable Coordinate place) implements Encodable
     private static final double MOST = 1000; // seconds
 
     @Override
-    public CoordinateMessage pass(Fields f) {
-        if (!f.more(place != null)) return this;
+    public CoordinateMessage visitFields(Fields f) {
+        if (!f.hasMore(place != null)) return this;
         Coordinate passed = place == null ? Coordinate.origin() : place;
         double[] vec = passed.vec();
         for (int i = 0; i < vec.length; i++) vec[i] = pass(vec[i], -MOST, MOST, f);
@@ -42,6 +42,6 @@ public record CoordinateMessage(@Nullable Coordinate place) implements Encodable
      *     real networks
      */
     public static CoordinateMessage decode(ByteBuffer from) {
-        return new CoordinateMessage(null).pass(Fields.from(from));
+        return new CoordinateMessage(null).visitFields(Fields.reader(from));
     }
 }

@@ -23,7 +23,7 @@ public final class Vivaldi {
     private final RandomGenerator random;
     private final Map<String, LatencyFilter> latencies = new HashMap<>(); // only looked up, never iterated
     private final double[] adjustments = new double[WINDOW];
-    private Coordinate own = ORIGIN;
+    private Coordinate coordinate = ORIGIN;
     private int adjustmentIndex;
     private long resets;
 
@@ -33,8 +33,8 @@ public final class Vivaldi {
     }
 
     /** This node's coordinate. */
-    public Coordinate own() {
-        return own;
+    public Coordinate coordinate() {
+        return coordinate;
     }
 
     /** How often the arithmetic overflowed, so that the coordinate returned to the origin. */
@@ -43,7 +43,7 @@ public final class Vivaldi {
     }
 
     /** Forgets the round trips to {@code node}. */
-    public void forget(String node) {
+    public void remove(String node) {
         latencies.remove(node);
     }
 
@@ -66,10 +66,10 @@ public final class Vivaldi {
         move(other, rtt);
         adjust(other, rtt);
         // Seen from the origin. The reference adds the heights in this order, and sums of doubles depend on the order.
-        double distance = seconds(ORIGIN.distanceNanos(own));
-        force(-(distance / RHO) * (distance / RHO), ORIGIN, own.error());
-        if (!own.isValid()) {
-            own = ORIGIN;
+        double distance = seconds(ORIGIN.distanceNanos(coordinate));
+        force(-(distance / RHO) * (distance / RHO), ORIGIN, coordinate.error());
+        if (!coordinate.isValid()) {
+            coordinate = ORIGIN;
             resets++;
         }
         return true;
@@ -86,33 +86,33 @@ public final class Vivaldi {
 
     private void move(Coordinate other, double rtt) {
         double atLeast = Math.max(rtt, ZERO);
-        double distance = seconds(own.distanceNanos(other));
+        double distance = seconds(coordinate.distanceNanos(other));
         double wrong = Math.abs(distance - atLeast) / atLeast;
-        double weight = own.error() / Math.max(own.error() + other.error(), ZERO);
-        double error = Math.min(ERROR_MAX, CE * weight * wrong + own.error() * (1 - CE * weight));
+        double weight = coordinate.error() / Math.max(coordinate.error() + other.error(), ZERO);
+        double error = Math.min(ERROR_MAX, CE * weight * wrong + coordinate.error() * (1 - CE * weight));
         force(CC * weight * (atLeast - distance), other, error);
     }
 
     private void adjust(Coordinate other, double rtt) {
-        adjustments[adjustmentIndex] = rtt - own.rawDistance(other);
+        adjustments[adjustmentIndex] = rtt - coordinate.rawDistance(other);
         adjustmentIndex = (adjustmentIndex + 1) % WINDOW;
         double sum = 0;
         for (double one : adjustments) sum += one;
-        own = new Coordinate(own.vec(), own.error(), sum / (2.0 * WINDOW), own.height());
+        coordinate = new Coordinate(coordinate.vec(), coordinate.error(), sum / (2.0 * WINDOW), coordinate.height());
     }
 
     /** Moves this node away from the other one, to a coordinate with this error. */
     private void force(double force, Coordinate other, double error) {
-        double[] direction = own.minus(other);
+        double[] direction = coordinate.minus(other);
         double length = Coordinate.magnitude(direction);
-        double height = own.height();
+        double height = coordinate.height();
         if (length > ZERO) height = Math.max((height + other.height()) * force / length + height, HEIGHT_MIN);
         while (length <= ZERO) {
             for (int i = 0; i < direction.length; i++) direction[i] = random.nextDouble() - 0.5;
             length = Coordinate.magnitude(direction);
         }
-        double[] vec = own.vec();
+        double[] vec = coordinate.vec();
         for (int i = 0; i < vec.length; i++) vec[i] += direction[i] * (1 / length) * force;
-        own = new Coordinate(vec, error, own.adjustment(), height);
+        coordinate = new Coordinate(vec, error, coordinate.adjustment(), height);
     }
 }

@@ -59,7 +59,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
      * @return null if {@code text} is not a literal address; it may be a host name
      */
     public static @Nullable Address parse(String text, int defaultPort) {
-        return AddressText.parse(text, defaultPort);
+        return AddressFormat.parse(text, defaultPort);
     }
 
     /** Four or sixteen bytes in network order. */
@@ -85,7 +85,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
 
     /** The IP address alone: {@code 127.0.0.1} or {@code ::1} (RFC 5952). */
     public String host() {
-        return AddressText.host(this);
+        return AddressFormat.host(this);
     }
 
     /** {@code 127.0.0.1:7946} or {@code [::1]:7946}. */

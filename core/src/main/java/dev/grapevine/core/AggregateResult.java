@@ -25,41 +25,41 @@ public record AggregateResult(
         double mean,
         double min,
         double max,
-        Spread spread) {
+        Distribution distribution) {
     /**
      * The distribution of the values.
      *
      * @param buckets by ascending value
      */
-    public record Spread(List<Bucket> buckets) {
+    public record Distribution(List<Bucket> buckets) {
         // Shares are estimates, but the median of ten values must be the fifth on every node.
         private static final double ROUNDING = 1e-4;
 
         /**
          * The values within 2 % of {@code value}.
          *
-         * @param share of all nodes with such a value, up to a common factor
+         * @param weight of all nodes with such a value, up to a common factor
          */
-        public record Bucket(double value, double share) {}
+        public record Bucket(double value, double weight) {}
 
-        public Spread {
+        public Distribution {
             buckets = List.copyOf(buckets);
         }
 
         /**
          * The value below which that share of all values lies, within 2 %.
          *
-         * @param share {@code 0..1}: 0.5 for the median
+         * @param q {@code 0..1}: 0.5 for the median
          * @return NaN if there are no values
          */
-        public double quantile(double share) {
-            if (!(share >= 0 && share <= 1)) throw new IllegalArgumentException("a share is in 0..1, not " + share);
-            double all = 0;
-            for (Bucket bucket : buckets) all += bucket.share();
+        public double quantile(double q) {
+            if (!(q >= 0 && q <= 1)) throw new IllegalArgumentException("a share is in 0..1, not " + q);
+            double total = 0;
+            for (Bucket bucket : buckets) total += bucket.weight();
             double below = 0;
             for (Bucket bucket : buckets) {
-                below += bucket.share();
-                if (below >= (share - ROUNDING) * all) return bucket.value();
+                below += bucket.weight();
+                if (below >= (q - ROUNDING) * total) return bucket.value();
             }
             return buckets.isEmpty() ? Double.NaN : buckets.getLast().value();
         }

@@ -14,7 +14,7 @@ public final class DeadlineHeap<T> {
         private final T owner;
         private long atNanos = Long.MAX_VALUE;
         private long order;
-        private int place = -1;
+        private int index = -1;
 
         /** Creates an entry that is not set. */
         public Alarm(T owner) {
@@ -36,16 +36,16 @@ public final class DeadlineHeap<T> {
 
     private int size;
     private long order;
-    private long firstNanos = Long.MAX_VALUE;
+    private long nextDeadlineNanos = Long.MAX_VALUE;
 
     /** The earliest deadline; {@link Long#MAX_VALUE} if there is none. */
-    public long firstNanos() {
-        return firstNanos;
+    public long nextDeadlineNanos() {
+        return nextDeadlineNanos;
     }
 
     /** The owner of the earliest entry if its deadline is not after {@code nowNanos}. The entry stays in the heap. */
-    public @Nullable T due(long nowNanos) {
-        return size == 0 || firstNanos > nowNanos ? null : at(0).owner;
+    public @Nullable T peekDue(long nowNanos) {
+        return size == 0 || nextDeadlineNanos > nowNanos ? null : at(0).owner;
     }
 
     /** Number of entries that are set. */
@@ -55,68 +55,68 @@ public final class DeadlineHeap<T> {
 
     /** Sets or moves an entry. An entry that has this deadline already keeps its place. */
     public void set(Alarm<T> alarm, long atNanos) {
-        if (alarm.atNanos != atNanos) setAnew(alarm, atNanos);
+        if (alarm.atNanos != atNanos) reschedule(alarm, atNanos);
     }
 
     /** Like {@link #set}, but moves the entry behind all others with the same deadline. */
-    void setAnew(Alarm<T> alarm, long atNanos) {
+    void reschedule(Alarm<T> alarm, long atNanos) {
         if (atNanos == Long.MAX_VALUE) {
             remove(alarm);
             return;
         }
-        if (alarm.place < 0) {
+        if (alarm.index < 0) {
             if (size == heap.length) heap = Arrays.copyOf(heap, size * 2);
-            alarm.place = size++;
+            alarm.index = size++;
         }
         alarm.atNanos = atNanos;
         alarm.order = order++;
-        settle(alarm);
-        firstNanos = at(0).atNanos;
+        sift(alarm);
+        nextDeadlineNanos = at(0).atNanos;
     }
 
     /** Removes an entry if it is set. */
     public void remove(Alarm<T> alarm) {
-        int hole = alarm.place;
+        int hole = alarm.index;
         alarm.atNanos = Long.MAX_VALUE;
-        alarm.place = -1;
+        alarm.index = -1;
         if (hole < 0) return;
         Alarm<T> last = at(--size);
         heap[size] = null;
         if (hole < size) {
-            last.place = hole;
-            settle(last);
+            last.index = hole;
+            sift(last);
         }
-        firstNanos = size == 0 ? Long.MAX_VALUE : at(0).atNanos;
+        nextDeadlineNanos = size == 0 ? Long.MAX_VALUE : at(0).atNanos;
     }
 
     /** Moves an entry up or down to its right place. */
-    private void settle(Alarm<T> alarm) {
-        int place = alarm.place;
-        while (place > 0) {
-            Alarm<T> parent = at(place - 1 >> 1);
+    private void sift(Alarm<T> alarm) {
+        int index = alarm.index;
+        while (index > 0) {
+            Alarm<T> parent = at(index - 1 >> 1);
             if (!alarm.before(parent)) break;
-            put(parent, place);
-            place = place - 1 >> 1;
+            put(parent, index);
+            index = index - 1 >> 1;
         }
-        while (place * 2 + 1 < size) {
-            int child = place * 2 + 1;
+        while (index * 2 + 1 < size) {
+            int child = index * 2 + 1;
             if (child + 1 < size && at(child + 1).before(at(child))) child++;
-            Alarm<T> least = at(child);
-            if (!least.before(alarm)) break;
-            put(least, place);
-            place = child;
+            Alarm<T> smallest = at(child);
+            if (!smallest.before(alarm)) break;
+            put(smallest, index);
+            index = child;
         }
-        put(alarm, place);
+        put(alarm, index);
     }
 
-    private void put(Alarm<T> alarm, int place) {
-        heap[place] = alarm;
-        alarm.place = place;
+    private void put(Alarm<T> alarm, int index) {
+        heap[index] = alarm;
+        alarm.index = index;
     }
 
-    private Alarm<T> at(int place) {
-        Alarm<T> alarm = heap[place];
-        if (alarm == null) throw new IllegalStateException("place " + place + " of " + size + " is empty");
+    private Alarm<T> at(int index) {
+        Alarm<T> alarm = heap[index];
+        if (alarm == null) throw new IllegalStateException("place " + index + " of " + size + " is empty");
         return alarm;
     }
 }

@@ -36,13 +36,13 @@ public sealed interface Effect {
     /** Publish an event to the application. */
     record Publish(Event event) implements Effect {}
 
-    /** Answer an {@link Input.Commanded}. The command documents the type of {@code result}. */
-    record Answer(long id, Object result) implements Effect {}
+    /** Answer an {@link Input.CommandReceived}. The command documents the type of {@code result}. */
+    record Complete(long id, Object result) implements Effect {}
 
     /**
-     * Refuse an {@link Input.Commanded}, or report its failure; {@code reason} is a sentence that explains what to do.
+     * Refuse an {@link Input.CommandReceived}, or report its failure; {@code reason} is a sentence that explains what to do.
      */
-    record Refuse(long id, String reason) implements Effect {}
+    record Reject(long id, String reason) implements Effect {}
 
     /** Look up a host name. {@link Input.Resolved} follows. */
     record Resolve(String host, int port) implements Effect {}

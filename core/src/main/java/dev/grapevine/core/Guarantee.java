@@ -13,9 +13,9 @@ public enum Guarantee {
      */
     BEST_EFFORT,
     /** Every member receives each message within the retention window, even if it joined late or was away. */
-    REPAIRED,
-    /** Like {@link #REPAIRED}, and members receive each publisher's messages in the order of publication. */
-    ORDERED;
+    RELIABLE,
+    /** Like {@link #RELIABLE}, and members receive each publisher's messages in the order of publication. */
+    FIFO;
 
     /** Whether nodes confirm messages and repair losses. */
     public boolean isReliable() {

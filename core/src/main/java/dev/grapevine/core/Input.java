@@ -31,10 +31,10 @@ public sealed interface Input {
     record StreamClosed(long stream, CloseReason reason) implements Input {}
 
     /**
-     * A command from the application. At most one {@link Effect.Answer} or {@link Effect.Refuse} with the same id
+     * A command from the application. At most one {@link Effect.Complete} or {@link Effect.Reject} with the same id
      * follows.
      */
-    record Commanded(long id, Command command) implements Input {}
+    record CommandReceived(long id, Command command) implements Input {}
 
     /**
      * The wall clock, for protocols that need it. Drivers report it before the first input, and before the next one
@@ -53,9 +53,9 @@ public sealed interface Input {
      * This process did not run for a while (garbage collection, SIGSTOP, a starved or sleeping machine). Timeouts that
      * ended meanwhile prove nothing about other nodes. Reported before the datagrams and ticks that waited.
      *
-     * @param lostNanos how much longer than requested the driver slept, nanoseconds, {@code > 0}
+     * @param pauseNanos how much longer than requested the driver slept, nanoseconds, {@code > 0}
      */
-    record Paused(long lostNanos) implements Input {}
+    record Paused(long pauseNanos) implements Input {}
 
     /** The deadline has passed. Drivers may also tick early or twice, so a machine must check the time. */
     record Tick() implements Input {}

@@ -22,7 +22,7 @@ public final class Timers<T> {
             alarm = new Alarm<>(timer);
             alarms.put(timer, alarm);
         }
-        heap.setAnew(alarm, deadlineNanos);
+        heap.reschedule(alarm, deadlineNanos);
     }
 
     /** Removes {@code timer}; returns whether it was set. */
@@ -46,14 +46,14 @@ public final class Timers<T> {
 
     /** Removes and returns the first timer that is due at {@code nowNanos}; null if there is none. */
     public @Nullable T pollDue(long nowNanos) {
-        T due = heap.due(nowNanos);
+        T due = heap.peekDue(nowNanos);
         if (due != null) cancel(due);
         return due;
     }
 
     /** The earliest deadline; {@link Long#MAX_VALUE} if no timer is set. */
     public long nextDeadlineNanos() {
-        return heap.firstNanos();
+        return heap.nextDeadlineNanos();
     }
 
     /** Number of timers that are set. */

@@ -14,12 +14,12 @@ public final class Version {
      *
      * @return for example {@code 0.1.0-SNAPSHOT}
      */
-    public static String text() {
+    public static String current() {
         try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
             if (in == null) throw new IllegalStateException("version.properties is not on the class path");
-            Properties written = new Properties();
-            written.load(in);
-            return written.getProperty("version", "unknown");
+            Properties properties = new Properties();
+            properties.load(in);
+            return properties.getProperty("version", "unknown");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param confirmers others that found the same independently, in order of arrival
  * @param observations probes behind the claim, oldest first; empty for the member's own news
  * @param localHealth the Lifeguard score of the node that judged: 0 is healthy, each step stretches its timeouts
- * @param toldBy the peer that sent the news, null if this node found it itself
+ * @param receivedFrom the peer that sent the news, null if this node found it itself
  * @param hops members that passed the news on before it arrived; 0 if it came from its source
- * @param note one sentence for people
+ * @param reason one sentence for people
  */
 public record Evidence(
         long atMillis,
@@ -29,9 +29,9 @@ public record Evidence(
         List<String> confirmers,
         List<Observation> observations,
         int localHealth,
-        @Nullable Address toldBy,
+        @Nullable Address receivedFrom,
         int hops,
-        String note) {
+        String reason) {
     public Evidence {
         confirmers = List.copyOf(confirmers);
         observations = List.copyOf(observations);
@@ -45,24 +45,42 @@ public record Evidence(
     /** A sentence for people: the verdict, the probes behind it, who confirmed it, and how well the judge was. */
     public String describe() {
         StringBuilder text =
-                new StringBuilder("at " + at() + " " + status.name().toLowerCase(Locale.ROOT) + ": " + note);
+                new StringBuilder("at " + at() + " " + status.name().toLowerCase(Locale.ROOT) + ": " + reason);
         if ((status == Status.SUSPECT || status == Status.FAILED) && !source.isEmpty())
             text.append("; accused by ").append(source);
-        for (Observation each : observations) text.append("; ").append(each);
+        for (Observation observation : observations) text.append("; ").append(observation);
         if (!confirmers.isEmpty()) text.append("; confirmed by ").append(String.join(", ", confirmers));
         if (localHealth > 0) text.append("; local health ").append(localHealth);
         return text.toString();
     }
 
     /** The same evidence for another status. */
-    public Evidence as(Status status, long incarnation) {
+    public Evidence withStatus(Status status, long incarnation) {
         return new Evidence(
-                atMillis, status, incarnation, source, confirmers, observations, localHealth, toldBy, hops, note);
+                atMillis,
+                status,
+                incarnation,
+                source,
+                confirmers,
+                observations,
+                localHealth,
+                receivedFrom,
+                hops,
+                reason);
     }
 
     /** The same evidence with the probes behind it; {@code localHealth} is of the node that made them. */
-    public Evidence with(List<String> confirmers, List<Observation> observations, int localHealth) {
+    public Evidence withProbes(List<String> confirmers, List<Observation> observations, int localHealth) {
         return new Evidence(
-                atMillis, status, incarnation, source, confirmers, observations, localHealth, toldBy, hops, note);
+                atMillis,
+                status,
+                incarnation,
+                source,
+                confirmers,
+                observations,
+                localHealth,
+                receivedFrom,
+                hops,
+                reason);
     }
 }

@@ -42,7 +42,7 @@ public record Member(
     private static final long MAX_STEP = 1L << 20;
 
     public Member {
-        if (!Wire.isText(name))
+        if (!Wire.isValidUnicode(name))
             throw new IllegalArgumentException("a name is Unicode text: half of a surrogate pair stands alone in it");
         int bytes = Wire.utf8Size(name);
         if (bytes == 0 || bytes > MAX_NAME_BYTES)
@@ -81,18 +81,18 @@ public record Member(
     }
 
     /** The same member with another status and incarnation. */
-    public Member as(Status status, long incarnation) {
+    public Member withStatus(Status status, long incarnation) {
         if (status == this.status && incarnation == this.incarnation) return this; // keep shared objects shared
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
     /** The same member with other tags and another incarnation. */
-    public Member with(Tags tags, long incarnation) {
+    public Member withTags(Tags tags, long incarnation) {
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
     /** The same member with another address and incarnation. */
-    public Member at(Address address, long incarnation) {
+    public Member withAddress(Address address, long incarnation) {
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
@@ -102,13 +102,13 @@ public record Member(
      *
      * @param incarnation to beat, {@code 0..MAX_INCARNATION}
      */
-    public Member outbidding(long incarnation) {
-        if (incarnation < MAX_INCARNATION) return as(Status.ALIVE, incarnation + 1);
-        return generation < MAX_GENERATION ? reborn(generation + 1) : this;
+    public Member supersede(long incarnation) {
+        if (incarnation < MAX_INCARNATION) return withStatus(Status.ALIVE, incarnation + 1);
+        return generation < MAX_GENERATION ? withGeneration(generation + 1) : this;
     }
 
     /** This member alive, as a process with a new generation. */
-    public Member reborn(long generation) {
+    public Member withGeneration(long generation) {
         return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol);
     }
 
@@ -118,7 +118,7 @@ public record Member(
      * arrival. A claim with impossible numbers never wins.
      */
     public boolean isOlderThan(long generation, long incarnation, Status status) {
-        if (!canBecome(generation, incarnation)) return false;
+        if (!isPlausibleSuccessor(generation, incarnation)) return false;
         if (this.generation != generation) return this.generation < generation;
         if (this.incarnation != incarnation) return this.incarnation < incarnation;
         return this.status.compareTo(status) < 0;
@@ -128,7 +128,7 @@ public record Member(
      * Whether a later claim about this member can be true. Real numbers grow in small steps or follow a clock, so a
      * forged claim cannot use up the range.
      */
-    public boolean canBecome(long generation, long incarnation) {
+    public boolean isPlausibleSuccessor(long generation, long incarnation) {
         return generation <= Math.max(MAX_CLOCK, this.generation + MAX_STEP)
                 && (generation != this.generation || incarnation <= this.incarnation + MAX_STEP);
     }
@@ -159,8 +159,8 @@ public record Member(
 
     /** The same for a name whose hash is known. */
     public int versionHash(long nameHash) {
-        int settled = status == Status.SUSPECT ? 0 : status.ordinal();
-        int hash = (int) Hash.mix(Hash.mix(nameHash ^ generation) + incarnation * 4 + settled);
+        int stableStatus = status == Status.SUSPECT ? 0 : status.ordinal();
+        int hash = (int) Hash.mix(Hash.mix(nameHash ^ generation) + incarnation * 4 + stableStatus);
         return hash == 0 ? 1 : hash;
     }
 

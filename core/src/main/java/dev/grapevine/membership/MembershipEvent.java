@@ -28,7 +28,7 @@ public sealed interface MembershipEvent extends Event {
         /** The member had failed or left and is back. */
         RETURNED,
         /** This node has dropped the member from its table: it left long ago, or too many members had failed. */
-        FORGOTTEN
+        REAPED
     }
 
     /** A member changed; {@code before} is null if it was unknown. */
@@ -38,10 +38,11 @@ public sealed interface MembershipEvent extends Event {
     /**
      * A member answers on one path but not on the other. It stays alive, but the network needs a look.
      *
-     * @param broken the path without an answer
+     * @param probeType the path without an answer
      * @param restored true when that path works again
      */
-    record PathBroken(Member member, Path broken, boolean restored, Evidence evidence) implements MembershipEvent {}
+    record PathBroken(Member member, ProbeType probeType, boolean restored, Evidence evidence)
+            implements MembershipEvent {}
 
     /** No other node answers, so this node may be cut off. {@code silentNanos} is the time since the last packet. */
     record Isolated(long silentNanos, int knownMembers, int unansweredProbes) implements MembershipEvent {}
@@ -50,10 +51,10 @@ public sealed interface MembershipEvent extends Event {
     record Rejoined(Address from, long silentNanos) implements MembershipEvent {}
 
     /** So many members turned suspect at once that this node postpones all removals. */
-    record StormBegan(int suspects, int viewSize, double share) implements MembershipEvent {}
+    record SelfPreservationStarted(int suspects, int viewSize, double fraction) implements MembershipEvent {}
 
     /** The storm is over. Each postponed removal needs a fresh probe first. */
-    record StormEnded(int heldBack, long tookNanos) implements MembershipEvent {}
+    record SelfPreservationEnded(int deferred, long durationNanos) implements MembershipEvent {}
 
     /**
      * Two processes have the same name.
@@ -63,9 +64,9 @@ public sealed interface MembershipEvent extends Event {
      * @param selfLost whether this node is the loser
      * @param from the address of the sender of that news
      */
-    record Duplicate(Member winner, Member loser, boolean selfLost, Address from) implements MembershipEvent {
+    record NameConflict(Member winner, Member loser, boolean selfLost, Address from) implements MembershipEvent {
         /** A sentence for people: what happened and what to do. */
-        public String sentence() {
+        public String message() {
             return "the process at " + loser.address() + " stays outside the cluster: the node at " + winner.address()
                     + " has the same name, " + winner.name() + ", and answers. Give each node a name of its own";
         }
@@ -78,12 +79,12 @@ public sealed interface MembershipEvent extends Event {
      * Others declared this node failed, and it stays out for now: it has failed and returned too often, and its own
      * probes confirm the trouble.
      *
-     * @param falls times it was declared failed in the last 300 probe periods
-     * @param doubts suspicions it had to refute in the last 30
-     * @param wellNanos how long it must be healthy before it returns
+     * @param failures times it was declared failed in the last 300 probe periods
+     * @param refutations suspicions it had to refute in the last 30
+     * @param holdDownNanos how long it must be healthy before it returns
      */
-    record Restrained(int falls, int doubts, long wellNanos) implements MembershipEvent {}
+    record Quarantined(int failures, int refutations, long holdDownNanos) implements MembershipEvent {}
 
     /** This process did not run for a while, so it doubts its own verdicts. */
-    record Paused(long lostNanos, int localHealth) implements MembershipEvent {}
+    record Paused(long pauseNanos, int localHealth) implements MembershipEvent {}
 }

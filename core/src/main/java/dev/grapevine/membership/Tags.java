@@ -23,24 +23,24 @@ public final class Tags {
 
     private Tags(Map<String, String> byKey) {
         this.byKey = new TreeMap<>(byKey);
-        Fields measure = Fields.measure();
-        measure.texts(this.byKey, MAX_BYTES, MAX_BYTES);
-        sizeBytes = measure.sizeBytes();
+        Fields sizer = Fields.sizer();
+        sizer.stringMap(this.byKey, MAX_BYTES, MAX_BYTES);
+        sizeBytes = sizer.sizeBytes();
     }
 
     /** @throws IllegalArgumentException if the encoded tags exceed {@link #MAX_BYTES}, or a key is empty */
     public static Tags of(Map<String, String> tags) {
         if (tags.isEmpty()) return NONE;
-        Tags made = new Tags(tags);
-        for (Map.Entry<String, String> tag : made.byKey.entrySet())
-            if (!Wire.isText(tag.getKey()) || !Wire.isText(tag.getValue()))
+        Tags result = new Tags(tags);
+        for (Map.Entry<String, String> tag : result.byKey.entrySet())
+            if (!Wire.isValidUnicode(tag.getKey()) || !Wire.isValidUnicode(tag.getValue()))
                 throw new IllegalArgumentException(
                         "a tag is Unicode text: half of a surrogate pair stands alone in one");
-        if (made.byKey.containsKey("")) throw new IllegalArgumentException("a tag needs a key");
-        if (made.sizeBytes > MAX_BYTES)
+        if (result.byKey.containsKey("")) throw new IllegalArgumentException("a tag needs a key");
+        if (result.sizeBytes > MAX_BYTES)
             throw new IllegalArgumentException(
-                    "tags take " + made.sizeBytes + " bytes, the limit is " + MAX_BYTES + ": shorten or remove some");
-        return made;
+                    "tags take " + result.sizeBytes + " bytes, the limit is " + MAX_BYTES + ": shorten or remove some");
+        return result;
     }
 
     /** The tags in ascending order of their keys; unmodifiable. */
@@ -55,10 +55,10 @@ public final class Tags {
 
     /** Passes the tags as texts by key. */
     @SuppressWarnings("exports") // for this project's own modules
-    public Tags pass(Fields f) {
-        Map<String, String> passed = f.texts(byKey, MAX_BYTES / 3, MAX_BYTES);
-        if (!f.reads()) return this;
-        Tags read = passed.isEmpty() ? NONE : new Tags(passed);
+    public Tags visitFields(Fields f) {
+        Map<String, String> visited = f.stringMap(byKey, MAX_BYTES / 3, MAX_BYTES);
+        if (!f.isReading()) return this;
+        Tags read = visited.isEmpty() ? NONE : new Tags(visited);
         f.check(read.sizeBytes <= MAX_BYTES);
         return read;
     }

@@ -22,38 +22,38 @@ public interface Protocol<M extends Encodable, C> {
         record Received<M, C>(Address from, M message) implements Input<M, C> {}
 
         /**
-         * A command from the application. One {@link Effect.Answer} or {@link Effect.Refuse} with this id must follow,
+         * A command from the application. One {@link Effect.Complete} or {@link Effect.Reject} with this id must follow,
          * now or later. An {@link IllegalArgumentException} refuses the command with its message; the protocol must not
          * have changed then.
          */
-        record Commanded<M, C>(long id, C command) implements Input<M, C> {}
+        record CommandReceived<M, C>(long id, C command) implements Input<M, C> {}
 
-        /** A member changed. {@link Moment} already includes the change. */
-        record Changed<M, C>(MembershipEvent change) implements Input<M, C> {}
+        /** A member changed. {@link ProtocolContext} already includes the change. */
+        record MembershipChanged<M, C>(MembershipEvent change) implements Input<M, C> {}
 
         /** A peer's digest differs from ours, because of this protocol or another one. */
-        record Differs<M, C>(Address peer) implements Input<M, C> {}
+        record DigestMismatch<M, C>(Address peer) implements Input<M, C> {}
 
         /**
          * The stream to this peer broke, or refused a message because too much waits for the peer. Messages that were
          * sent by stream may be lost.
          */
-        record Broken<M, C>(Address peer) implements Input<M, C> {}
+        record StreamFailed<M, C>(Address peer) implements Input<M, C> {}
 
         /**
          * A probe is about to go to this peer. A datagram to the peer that is sent now shares its packet. Only {@link
-         * dev.grapevine.coordinates.Coordinates} receives this.
+         * dev.grapevine.coordinates.CoordinateProtocol} receives this.
          */
-        record Probing<M, C>(Address peer) implements Input<M, C> {}
+        record BeforeProbe<M, C>(Address peer) implements Input<M, C> {}
 
         /** A member answered a probe by datagram after this time. Only topics and coordinates receive this. */
-        record Measured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
+        record RttMeasured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
 
         /**
          * The {@link WallClock} has jumped forward: the machine slept for this time, or somebody set the clock. A
          * negative time takes back the last such input, because the clock was set right again.
          */
-        record Slept<M, C>(long nanos) implements Input<M, C> {}
+        record ClockJumped<M, C>(long nanos) implements Input<M, C> {}
 
         /** The deadline has passed. Ticks may also come early or twice. */
         record Tick<M, C>() implements Input<M, C> {}
@@ -63,7 +63,7 @@ public interface Protocol<M extends Encodable, C> {
     sealed interface Effect<M> {
         /**
          * Send a message. Datagrams may be lost, repeated or reordered; consecutive ones to one peer share a packet. A
-         * stream keeps the order and carries messages of up to 16 MiB. It opens on demand; see {@link Input.Broken}.
+         * stream keeps the order and carries messages of up to 16 MiB. It opens on demand; see {@link Input.StreamFailed}.
          */
         record Send<M>(Address to, M message, boolean byStream) implements Effect<M> {
             /** Sends by datagram. */
@@ -78,28 +78,28 @@ public interface Protocol<M extends Encodable, C> {
          * {@link Send}. Nothing is confirmed or repeated: a lost packet costs a whole branch the message, so the
          * protocol must repair losses. Messages of one moment share packets.
          */
-        record SendToAll<M>(M message) implements Effect<M> {}
+        record Broadcast<M>(M message) implements Effect<M> {}
 
         /** Give this node a new generation, as if it had restarted. */
-        record Renew<M>() implements Effect<M> {}
+        record NewGeneration<M>() implements Effect<M> {}
 
         /** Publish an event to the application. */
         record Publish<M>(Event event) implements Effect<M> {}
 
         /** Answer a command. */
-        record Answer<M>(long id, Object result) implements Effect<M> {
+        record Complete<M>(long id, Object result) implements Effect<M> {
             /** Answers a command without a result. */
-            public Answer(long id) {
+            public Complete(long id) {
                 this(id, true);
             }
         }
 
         /** Refuse a command; {@code reason} is a sentence that explains what to do. */
-        record Refuse<M>(long id, String reason) implements Effect<M> {}
+        record Reject<M>(long id, String reason) implements Effect<M> {}
     }
 
     /** Handles one input and appends what the node must do to {@code effects}. */
-    void handle(Input<M, C> input, Moment moment, List<Effect<M>> effects);
+    void handle(Input<M, C> input, ProtocolContext context, List<Effect<M>> effects);
 
     /** When the next {@link Input.Tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     long nextDeadlineNanos();
@@ -114,12 +114,12 @@ public interface Protocol<M extends Encodable, C> {
     }
 
     /** What this node has, if a member that joins gets all of it. */
-    default List<Mark> marks() {
+    default List<SequenceRange> syncRanges() {
         return List.of();
     }
 
     /** Whether this node has as much as another one had with this mark. */
-    default boolean has(Mark mark) {
+    default boolean contains(SequenceRange range) {
         return true;
     }
 }

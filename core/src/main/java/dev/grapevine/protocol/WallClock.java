@@ -6,37 +6,37 @@ package dev.grapevine.protocol;
  */
 public final class WallClock {
     private static final long JUMP_MILLIS = 1_000;
-    private static final long BREAK_MILLIS = 10_000;
+    private static final long DISCONTINUITY_MILLIS = 10_000;
     private static final long YEAR_MILLIS = 31_536_000_000L; // a larger jump means a wrong or unknown clock
 
-    private boolean wasRead;
-    private long readMillis;
-    private long readNanos;
-    private long jumpedMillis; // the last jump; 0 if it set the clock right
+    private boolean initialized;
+    private long lastMillis;
+    private long lastNanos;
+    private long lastJumpMillis; // the last jump; 0 if it set the clock right
 
     /** Milliseconds since 1970 at this time of the node's own clock. */
     public long epochMillis(long nowNanos) {
-        return readMillis + (nowNanos - readNanos) / 1_000_000;
+        return lastMillis + (nowNanos - lastNanos) / 1_000_000;
     }
 
     /**
      * Whether this reading is far from the last one, whatever the node's own clock did. Then this process may be a copy
      * or a restored snapshot.
      */
-    public boolean isBreak(long epochMillis) {
-        return epochMillis < readMillis || epochMillis - readMillis > BREAK_MILLIS;
+    public boolean isDiscontinuity(long epochMillis) {
+        return epochMillis < lastMillis || epochMillis - lastMillis > DISCONTINUITY_MILLIS;
     }
 
-    /** Takes a reading. Returns the nanoseconds for a {@link Protocol.Input.Slept}; 0 if there is nothing to tell. */
-    public long read(long epochMillis, long nowNanos) {
-        long jumped = wasRead ? epochMillis - epochMillis(nowNanos) : 0;
-        wasRead = true;
-        readMillis = epochMillis;
-        readNanos = nowNanos;
-        if (Math.abs(jumped) <= JUMP_MILLIS || Math.abs(jumped) >= YEAR_MILLIS) return 0;
+    /** Takes a reading. Returns the nanoseconds for a {@link Protocol.Input.ClockJumped}; 0 if there is nothing to tell. */
+    public long update(long epochMillis, long nowNanos) {
+        long jumpMillis = initialized ? epochMillis - epochMillis(nowNanos) : 0;
+        initialized = true;
+        lastMillis = epochMillis;
+        lastNanos = nowNanos;
+        if (Math.abs(jumpMillis) <= JUMP_MILLIS || Math.abs(jumpMillis) >= YEAR_MILLIS) return 0;
         // A jump that undoes the last one sets a wrong clock right: the machine did not sleep.
-        boolean isSetRight = Math.abs(jumpedMillis + jumped) <= JUMP_MILLIS;
-        jumpedMillis = isSetRight ? 0 : jumped;
-        return (isSetRight ? Math.min(jumped, 0) : Math.max(jumped, 0)) * 1_000_000;
+        boolean isCorrection = Math.abs(lastJumpMillis + jumpMillis) <= JUMP_MILLIS;
+        lastJumpMillis = isCorrection ? 0 : jumpMillis;
+        return (isCorrection ? Math.min(jumpMillis, 0) : Math.max(jumpMillis, 0)) * 1_000_000;
     }
 }

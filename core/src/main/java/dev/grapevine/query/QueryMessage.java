@@ -26,58 +26,65 @@ public sealed interface QueryMessage extends Encodable {
     /**
      * A question.
      *
-     * @param by the member that relayed it; empty if the asker sent it
-     * @param leftMillis the asker's remaining time, milliseconds
+     * @param relay the member that relayed it; empty if the asker sent it
+     * @param remainingMillis the asker's remaining time, milliseconds
      * @param tags that the receiver must have
      */
-    record Question(
-            long id, String asker, String by, String name, int leftMillis, Map<String, String> tags, byte[] payload)
+    record Request(
+            long id,
+            String sender,
+            String relay,
+            String name,
+            int remainingMillis,
+            Map<String, String> tags,
+            byte[] payload)
             implements QueryMessage {
-        public Question {
+        public Request {
             tags = new TreeMap<>(tags); // sorted, so that all nodes encode it equally
         }
 
-        Question by(String relay) {
-            return new Question(id, asker, relay, name, leftMillis, tags, payload);
+        Request via(String relay) {
+            return new Request(id, sender, relay, name, remainingMillis, tags, payload);
         }
 
-        private Question fields(Fields f) {
-            return new Question(
+        private Request visitBody(Fields f) {
+            return new Request(
                     f.i64(id),
-                    f.text(asker, 1, Member.MAX_NAME_BYTES),
-                    f.text(by, 0, Member.MAX_NAME_BYTES),
-                    f.text(name, 1, MAX_NAME_BYTES),
-                    f.varint(leftMillis, 0, Integer.MAX_VALUE),
-                    f.texts(tags, MAX_TAGS, 255),
+                    f.string(sender, 1, Member.MAX_NAME_BYTES),
+                    f.string(relay, 0, Member.MAX_NAME_BYTES),
+                    f.string(name, 1, MAX_NAME_BYTES),
+                    f.varint(remainingMillis, 0, Integer.MAX_VALUE),
+                    f.stringMap(tags, MAX_TAGS, 255),
                     f.bytes(payload, MAX_PAYLOAD_BYTES));
         }
     }
 
     /** Asks a relay to send this question to {@code target}. */
-    record PassOn(String target, Question question) implements QueryMessage {}
+    record Relay(String target, Request request) implements QueryMessage {}
 
     /** Goes to the asker, or to the relay that sent the question. */
-    record Reply(long id, String asker, String member, boolean answer, byte[] payload) implements QueryMessage {}
+    record Response(long id, String sender, String member, boolean hasPayload, byte[] payload)
+            implements QueryMessage {}
 
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
-        private static final Question NOTHING = new Question(0, "", "", "", 0, Map.of(), new byte[0]);
+        private static final Request EMPTY = new Request(0, "", "", "", 0, Map.of(), new byte[0]);
         private static final List<QueryMessage> ALL =
-                List.of(NOTHING, new PassOn("", NOTHING), new Reply(0, "", "", false, new byte[0]));
+                List.of(EMPTY, new Relay("", EMPTY), new Response(0, "", "", false, new byte[0]));
     }
 
     @Override
-    default QueryMessage pass(Fields f) {
-        return switch (f.kind(this, Examples.ALL)) {
-            case Question question -> question.fields(f);
-            case PassOn(String target, Question question) ->
-                new PassOn(f.text(target, 1, Member.MAX_NAME_BYTES), question.fields(f));
-            case Reply(long id, String asker, String member, boolean answer, byte[] payload) ->
-                new Reply(
+    default QueryMessage visitFields(Fields f) {
+        return switch (f.typeTag(this, Examples.ALL)) {
+            case Request request -> request.visitBody(f);
+            case Relay(String target, Request request) ->
+                new Relay(f.string(target, 1, Member.MAX_NAME_BYTES), request.visitBody(f));
+            case Response(long id, String sender, String member, boolean hasPayload, byte[] payload) ->
+                new Response(
                         f.i64(id),
-                        f.text(asker, 1, Member.MAX_NAME_BYTES),
-                        f.text(member, 1, Member.MAX_NAME_BYTES),
-                        f.flag(answer),
+                        f.string(sender, 1, Member.MAX_NAME_BYTES),
+                        f.string(member, 1, Member.MAX_NAME_BYTES),
+                        f.flag(hasPayload),
                         f.bytes(payload, MAX_PAYLOAD_BYTES));
         };
     }
@@ -88,6 +95,6 @@ public sealed interface QueryMessage extends Encodable {
      * @throws MalformedPacketException if these bytes are no message
      */
     static QueryMessage decode(ByteBuffer from) {
-        return Examples.ALL.getFirst().pass(Fields.from(from));
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
     }
 }

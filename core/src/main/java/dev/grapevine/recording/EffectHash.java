@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  */
 public final class EffectHash {
     private final ValueWriter values;
-    private final Fields written = Fields.growing();
+    private final Fields written = Fields.growingWriter();
 
     /** @param redacting whether only the lengths of payloads in events and answers count */
     public EffectHash(boolean redacting) {
@@ -38,6 +38,6 @@ public final class EffectHash {
         } catch (UnsupportedValueException unknown) {
             // What was written before that value counts, which includes the classes around it.
         }
-        return ContentHash.of(written.written());
+        return ContentHash.of(written.asByteBuffer());
     }
 }

@@ -33,10 +33,10 @@ public sealed interface Entry {
             implements Entry {
         static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, false, new byte[0]);
 
-        Header pass(Fields f) {
+        Header visitFields(Fields f) {
             return new Header(
-                    f.text(machine, 0, ValueWriter.MAX_NAME),
-                    f.text(name, 0, ValueWriter.MAX_NAME),
+                    f.string(machine, 0, ValueWriter.MAX_NAME),
+                    f.string(name, 0, ValueWriter.MAX_NAME),
                     f.i64(recording),
                     f.varint(segment, 0, Integer.MAX_VALUE),
                     f.varint(firstInput),
@@ -52,7 +52,7 @@ public sealed interface Entry {
      *
      * @param nowNanos the machine's time
      */
-    record Handled(long nowNanos, Input input, Outcome outcome) implements Entry {}
+    record Handled(long nowNanos, Input input, InputResult result) implements Entry {}
 
     /** {@code count} inputs are missing here, because the disk was slower than the node. */
     record Gap(long count) implements Entry {}

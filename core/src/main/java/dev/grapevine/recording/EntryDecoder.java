@@ -81,7 +81,7 @@ public final class EntryDecoder {
      *
      * @throws RecordingException if another version of the program recorded them
      */
-    public List<MembershipEvent> found() {
+    public List<MembershipEvent> membershipEvents() {
         ByteBuffer from = found.duplicate();
         List<MembershipEvent> events = new ArrayList<>();
         while (from.hasRemaining()) events.add(values.read(from, MembershipEvent.class));
@@ -130,13 +130,13 @@ public final class EntryDecoder {
     private Entry entry(ByteBuffer from) {
         int kind = Wire.u8(from);
         Entry entry = switch (kind) {
-            case EntryEncoder.HEADER -> Entry.Header.EXAMPLE.pass(Fields.from(from));
+            case EntryEncoder.HEADER -> Entry.Header.EXAMPLE.visitFields(Fields.reader(from));
             case EntryEncoder.GAP -> new Entry.Gap(Wire.varint(from));
             case EntryEncoder.END -> new Entry.End(Wire.varint(from));
             default -> {
                 long nowNanos = Wire.varint(from);
                 Input input = input(kind, from);
-                Outcome outcome = outcome(from);
+                InputResult outcome = outcome(from);
                 found = from.slice(); // decoded only on demand
                 from.position(from.limit());
                 yield new Entry.Handled(nowNanos, input, outcome);
@@ -151,7 +151,8 @@ public final class EntryDecoder {
         return switch (kind) {
             case EntryEncoder.DATAGRAM -> new Input.Datagram(Wire.address(from), bytes(from));
             case EntryEncoder.STREAM_BYTES -> new Input.StreamBytes(signed(from), bytes(from));
-            case EntryEncoder.COMMANDED -> new Input.Commanded(Wire.varint(from), values.read(from, Command.class));
+            case EntryEncoder.COMMANDED ->
+                new Input.CommandReceived(Wire.varint(from), values.read(from, Command.class));
             case EntryEncoder.WALL_CLOCK -> new Input.WallClock(signed(from));
             case EntryEncoder.TICK -> new Input.Tick();
             case EntryEncoder.OTHER_INPUT -> values.read(from, Input.class);
@@ -159,23 +160,23 @@ public final class EntryDecoder {
         };
     }
 
-    private static Outcome outcome(ByteBuffer from) {
+    private static InputResult outcome(ByteBuffer from) {
         long count = Wire.varint(from, Integer.MAX_VALUE);
-        String thrown = count == 1 ? Wire.text(from, ValueWriter.MAX_NAME) : null;
-        Wire.need(from, count / 2 * 8);
+        String thrown = count == 1 ? Wire.string(from, ValueWriter.MAX_NAME) : null;
+        Wire.require(from, count / 2 * 8);
         long[] effects = new long[(int) (count / 2)];
         for (int i = 0; i < effects.length; i++) effects[i] = from.getLong();
-        return new Outcome(effects, signed(from), thrown);
+        return new InputResult(effects, signed(from), thrown);
     }
 
     private static long signed(ByteBuffer from) {
-        return Fields.from(from).signed(0);
+        return Fields.reader(from).signed(0);
     }
 
     private ByteBuffer bytes(ByteBuffer from) {
         if (redacted) return ByteBuffer.allocate((int) Wire.varint(from, MOST_ZEROS));
         int length = (int) Wire.varint(from, from.remaining());
-        Wire.need(from, length);
+        Wire.require(from, length);
         ByteBuffer bytes = from.slice(from.position(), length);
         from.position(from.position() + length);
         return bytes;

@@ -41,7 +41,7 @@ public final class EntryEncoder {
     private static final int MOST_FOUND_BYTES = MAX_BYTES - (1 << 19);
     private static final int MOST_COMMAND_BYTES = MAX_BYTES - (1 << 20); // leaves room for the outcome
 
-    private final Fields out = Fields.growing();
+    private final Fields out = Fields.growingWriter();
     private final CRC32C crc = new CRC32C();
     private final ValueWriter values;
     private final EffectHash hash;
@@ -63,19 +63,19 @@ public final class EntryEncoder {
      * @throws IllegalArgumentException if a value cannot be encoded
      */
     public static byte[] settings(Record settings) {
-        Fields out = Fields.growing();
+        Fields out = Fields.growingWriter();
         try {
             new ValueWriter(false).write(settings, out);
         } catch (UnsupportedValueException unknown) {
             throw new IllegalArgumentException("settings cannot be recorded: " + unknown.getMessage(), unknown);
         }
-        return out.done();
+        return out.toByteArray();
     }
 
     /** The record that follows {@link #MAGIC} in every segment. Like all results it is valid until the next call. */
     public ByteBuffer header(Entry.Header header) {
         begin(HEADER);
-        header.pass(out);
+        header.visitFields(out);
         return framed();
     }
 
@@ -92,7 +92,7 @@ public final class EntryEncoder {
                 out.signed(stream);
                 content(bytes);
             }
-            case Input.Commanded(long id, Command command) -> command(id, command, nowNanos);
+            case Input.CommandReceived(long id, Command command) -> command(id, command, nowNanos);
             case Input.WallClock(long epochMillis) -> {
                 begin(WALL_CLOCK, nowNanos);
                 out.signed(epochMillis);
@@ -107,7 +107,7 @@ public final class EntryEncoder {
 
     private void content(ByteBuffer bytes) {
         out.varint(bytes.remaining(), 0, MAX_BYTES);
-        if (!redacting) out.rest(bytes);
+        if (!redacting) out.copyRemaining(bytes);
     }
 
     private void command(long id, Command command, long nowNanos) {
@@ -133,14 +133,14 @@ public final class EntryEncoder {
      * @param nextDeadlineNanos the machine's next deadline
      * @param thrown the exception that the machine threw; null if there was none
      */
-    public ByteBuffer outcome(Effects effects, long nextDeadlineNanos, @Nullable RuntimeException thrown) {
+    public ByteBuffer result(Effects effects, long nextDeadlineNanos, @Nullable RuntimeException thrown) {
         if (thrown == null) {
             int count = effects.list().size();
             out.varint(count * 2L);
             for (int i = 0; i < count; i++) out.i64(hash.of(effects.list().get(i)));
         } else {
             out.varint(1);
-            out.text(thrown.getClass().getName(), 0, ValueWriter.MAX_NAME);
+            out.string(thrown.getClass().getName(), 0, ValueWriter.MAX_NAME);
         }
         out.signed(nextDeadlineNanos);
         if (thrown == null) for (Effect effect : effects.list()) found(effect);
@@ -158,7 +158,7 @@ public final class EntryEncoder {
         try {
             values.write(event, out);
         } catch (UnsupportedValueException unknown) {
-            out.cut(before, 0);
+            out.truncate(before, 0);
         }
     }
 
@@ -190,7 +190,7 @@ public final class EntryEncoder {
     private ByteBuffer framed() {
         int length = out.position() - FRAME_BYTES;
         if (length > MAX_BYTES) throw new IllegalStateException("a record of " + length + " bytes");
-        ByteBuffer record = out.written();
+        ByteBuffer record = out.asByteBuffer();
         crc.reset();
         crc.update(record.array(), FRAME_BYTES, length);
         record.putInt(0, length << 8 | check(length)).putInt(4, (int) crc.getValue());

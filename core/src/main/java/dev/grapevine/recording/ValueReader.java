@@ -62,21 +62,21 @@ final class ValueReader {
             case ValueWriter.NULL -> null;
             case ValueWriter.FALSE -> Boolean.FALSE;
             case ValueWriter.TRUE -> Boolean.TRUE;
-            case ValueWriter.INTEGER -> integer(Fields.from(from).signed(0), boxed(raw));
+            case ValueWriter.INTEGER -> integer(Fields.reader(from).signed(0), boxed(raw));
             case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), boxed(raw));
-            case ValueWriter.TEXT -> Wire.text(from, from.remaining());
+            case ValueWriter.TEXT -> Wire.string(from, from.remaining());
             case ValueWriter.BYTES -> Wire.bytes(from, from.remaining());
             case ValueWriter.ZEROS -> new byte[(int) Wire.varint(from, EntryEncoder.MAX_BYTES)];
             case ValueWriter.LIST -> list(from, type, raw, depth);
             case ValueWriter.MAP -> map(from, type, raw, depth);
-            case ValueWriter.ENUM -> constant(Wire.text(from, ValueWriter.MAX_NAME), raw);
+            case ValueWriter.ENUM -> constant(Wire.string(from, ValueWriter.MAX_NAME), raw);
             case ValueWriter.RECORD -> made(from, raw, depth);
-            case ValueWriter.NAMED_RECORD -> made(from, named(Wire.text(from, ValueWriter.MAX_NAME), raw), depth);
+            case ValueWriter.NAMED_RECORD -> made(from, named(Wire.string(from, ValueWriter.MAX_NAME), raw), depth);
             case ValueWriter.ADDRESS -> Wire.address(from);
-            case ValueWriter.TAGS -> Tags.NONE.pass(Fields.from(from));
+            case ValueWriter.TAGS -> Tags.NONE.visitFields(Fields.reader(from));
             case ValueWriter.KEY_RING -> ring(from);
             case ValueWriter.SECRET -> secret(from);
-            case ValueWriter.DURATION -> Duration.ofNanos(Fields.from(from).signed(0));
+            case ValueWriter.DURATION -> Duration.ofNanos(Fields.reader(from).signed(0));
             default -> throw new RecordingException("no kind of value is called " + tag);
         };
         if (value == null ? !raw.isPrimitive() : boxed(raw).isInstance(value)) return value;
@@ -130,7 +130,7 @@ final class ValueReader {
         RecordComponent[] all = components.computeIfAbsent(type, Class::getRecordComponents);
         Map<String, @Nullable Object> given = new HashMap<>();
         for (long left = Wire.varint(from, 1024); left > 0; left--) {
-            String name = Wire.text(from, ValueWriter.MAX_NAME);
+            String name = Wire.string(from, ValueWriter.MAX_NAME);
             RecordComponent component = Arrays.stream(all)
                     .filter(each -> each.getName().equals(name) && !given.containsKey(name))
                     .findFirst()
@@ -188,7 +188,7 @@ final class ValueReader {
         KeyRing ring = null;
         for (int i = 0; i < count; i++) {
             byte[] key = key(Wire.i64(from));
-            ring = ring == null ? KeyRing.of(key) : ring.plus(key);
+            ring = ring == null ? KeyRing.of(key) : ring.install(key);
         }
         if (ring == null) throw new RecordingException("a ring of keys is empty");
         return ring;

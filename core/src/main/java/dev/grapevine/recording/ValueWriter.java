@@ -1,7 +1,7 @@
 package dev.grapevine.recording;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Composed;
+import dev.grapevine.core.Recordable;
 import dev.grapevine.core.Secret;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.wire.Fields;
@@ -80,14 +80,14 @@ final class ValueWriter {
             case Character number -> tagged(INTEGER, to).signed(number);
             case Double number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
             case Float number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
-            case String text when !Wire.isText(text) -> throw new UnsupportedValueException("half a character");
-            case String text -> tagged(TEXT, to).text(text, 0, EntryEncoder.MAX_BYTES);
+            case String text when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("half a character");
+            case String text -> tagged(TEXT, to).string(text, 0, EntryEncoder.MAX_BYTES);
             case byte[] bytes when redacting -> tagged(ZEROS, to).varint(bytes.length);
             case byte[] bytes -> tagged(BYTES, to).bytes(bytes, EntryEncoder.MAX_BYTES);
-            case Enum<?> constant -> tagged(ENUM, to).text(constant.name(), 0, MAX_NAME);
+            case Enum<?> constant -> tagged(ENUM, to).string(constant.name(), 0, MAX_NAME);
             case Duration duration -> tagged(DURATION, to).signed(duration.toNanos());
             case Address address -> tagged(ADDRESS, to).address(address);
-            case Tags tags -> tags.pass(tagged(TAGS, to));
+            case Tags tags -> tags.visitFields(tagged(TAGS, to));
             case KeyRing ring -> {
                 tagged(KEY_RING, to).varint(ring.size());
                 for (long fingerprint : ring.fingerprints()) to.i64(fingerprint);
@@ -96,7 +96,7 @@ final class ValueWriter {
             case Set<?> set -> unordered(LIST, set, (each, into) -> write(each, Object.class, into, depth + 1), to);
             case Map<?, ?> map -> map(map, to, depth);
             case Record made -> made(made, declared, to, depth);
-            case Composed composed -> list(composed.composition(), to, depth);
+            case Recordable composed -> list(composed.components(), to, depth);
             case Object array when array.getClass().isArray() -> array(array, to, depth);
             default ->
                 throw new UnsupportedValueException(
@@ -135,9 +135,9 @@ final class ValueWriter {
     private static <T> void unordered(int tag, Set<T> set, BiConsumer<? super T, Fields> writer, Fields to) {
         List<byte[]> encoded = new ArrayList<>();
         for (T each : set) {
-            Fields one = Fields.growing();
+            Fields one = Fields.growingWriter();
             writer.accept(each, one);
-            encoded.add(one.done());
+            encoded.add(one.toByteArray());
         }
         encoded.sort(Arrays::compareUnsigned);
         tagged(tag, to).varint(encoded.size());
@@ -148,10 +148,10 @@ final class ValueWriter {
         Class<?> type = value.getClass();
         RecordComponent[] all = components.computeIfAbsent(type, ValueWriter::opened);
         if (declared == type) to.u8(RECORD);
-        else tagged(NAMED_RECORD, to).text(type.getName(), 0, MAX_NAME);
+        else tagged(NAMED_RECORD, to).string(type.getName(), 0, MAX_NAME);
         to.varint(all.length);
         for (RecordComponent each : all) {
-            to.text(each.getName(), 0, MAX_NAME);
+            to.string(each.getName(), 0, MAX_NAME);
             if (each.isAnnotationPresent(Secret.class)) secret(get(each, value), to);
             else write(get(each, value), each.getGenericType(), to, depth + 1);
         }

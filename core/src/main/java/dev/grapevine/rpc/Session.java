@@ -6,23 +6,25 @@ import dev.grapevine.wire.Fields;
 /**
  * A session of one member with another, in which frames are numbered.
  *
- * @param life the member's generation
- * @param count from 1 within that generation; 0 stands for the member's present or next session
+ * @param generation the member's generation
+ * @param number from 1 within that generation; 0 stands for the member's present or next session
  */
-public record Session(long life, long count) implements Comparable<Session> {
+public record Session(long generation, long number) implements Comparable<Session> {
     @Override
     public int compareTo(Session other) {
-        return life != other.life ? Long.compare(life, other.life) : Long.compare(count, other.count);
+        return generation != other.generation
+                ? Long.compare(generation, other.generation)
+                : Long.compare(number, other.number);
     }
 
-    Session pass(Fields f) {
-        long passedLife = f.varint(life, 0, Member.MAX_GENERATION);
-        long passedCount = f.varint(count);
-        return f.reads() ? new Session(passedLife, passedCount) : this;
+    Session visitFields(Fields f) {
+        long visitedGeneration = f.varint(generation, 0, Member.MAX_GENERATION);
+        long visitedNumber = f.varint(number);
+        return f.isReading() ? new Session(visitedGeneration, visitedNumber) : this;
     }
 
     /** Whether a frame for {@code this} belongs to the session {@code actual}. */
-    boolean means(Session actual) {
-        return life == actual.life && (count == 0 || count == actual.count);
+    boolean matches(Session actual) {
+        return generation == actual.generation && (number == 0 || number == actual.number);
     }
 }

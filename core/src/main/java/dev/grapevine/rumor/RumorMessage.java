@@ -25,8 +25,8 @@ public sealed interface RumorMessage extends Encodable {
         private static final Range BEFORE = new Range(0, 0);
 
         @Override
-        public Line pass(Fields f) {
-            return new Line(f.i64(source), f.chain(ranges, MAX_RANGES, 2, BEFORE, (range, before) -> {
+        public Line visitFields(Fields f) {
+            return new Line(f.i64(source), f.deltaList(ranges, MAX_RANGES, 2, BEFORE, (range, before) -> {
                 long least = before.last() == 0 ? 1 : 2;
                 long first =
                         before.last() + f.varint(range.first() - before.last(), least, MAX_SEQUENCE - before.last());
@@ -70,14 +70,14 @@ public sealed interface RumorMessage extends Encodable {
         }
 
         @Override
-        public Copy pass(Fields f) {
+        public Copy visitFields(Fields f) {
             return new Copy(
                     f.i64(source),
                     f.varint(sequence, 1, MAX_SEQUENCE),
                     f.varint(ageMillis),
                     f.varint(hops, 0, MAX_HOPS),
-                    f.text(origin, 0, 255),
-                    f.bytes(payload, Rumors.MAX_BYTES));
+                    f.string(origin, 0, 255),
+                    f.bytes(payload, RumorProtocol.MAX_BYTES));
         }
     }
 
@@ -93,8 +93,8 @@ public sealed interface RumorMessage extends Encodable {
     }
 
     @Override
-    default RumorMessage pass(Fields f) {
-        return switch (f.kind(this, Examples.ALL)) {
+    default RumorMessage visitFields(Fields f) {
+        return switch (f.typeTag(this, Examples.ALL)) {
             case Digest digest -> {
                 int flags = (digest.asks() ? 1 : 0) | (digest.offers() ? 2 : 0) | (digest.complete() ? 4 : 0);
                 flags = f.u8(flags | (digest.isOfAllSources() ? 8 : 0), 0, 15);
@@ -124,6 +124,6 @@ public sealed interface RumorMessage extends Encodable {
      * @throws MalformedPacketException if these bytes are no message
      */
     static RumorMessage decode(ByteBuffer from) {
-        return Examples.ALL.getFirst().pass(Fields.from(from));
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
     }
 }

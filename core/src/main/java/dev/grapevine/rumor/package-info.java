@@ -1,5 +1,5 @@
 /**
- * Rumors: small messages that reach all members by periodic exchange. {@link dev.grapevine.rumor.Rumors} is the
+ * Rumors: small messages that reach all members by periodic exchange. {@link dev.grapevine.rumor.RumorProtocol} is the
  * protocol.
  */
 @NullMarked

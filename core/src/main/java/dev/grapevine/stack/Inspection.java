@@ -13,18 +13,18 @@ public sealed interface Inspection extends Encodable {
     int TYPE = 21;
 
     /** Asks about the member with this name, or about all members if the name is empty. */
-    record Question(String member) implements Inspection {
+    record Request(String member) implements Inspection {
         @Override
-        public Question pass(Fields f) {
-            return new Question(f.text(member, 0, Member.MAX_NAME_BYTES));
+        public Request visitFields(Fields f) {
+            return new Request(f.string(member, 0, Member.MAX_NAME_BYTES));
         }
     }
 
-    /** An encoded {@link Report}; empty if the node refuses. */
-    record Answer(byte[] report) implements Inspection {
+    /** An encoded {@link InspectionReport}; empty if the node refuses. */
+    record Response(byte[] report) implements Inspection {
         @Override
-        public Answer pass(Fields f) {
-            return new Answer(f.raw(report, report.length));
+        public Response visitFields(Fields f) {
+            return new Response(f.raw(report, report.length));
         }
     }
 }

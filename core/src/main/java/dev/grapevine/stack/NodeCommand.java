@@ -11,14 +11,14 @@ public sealed interface NodeCommand extends Command {
     }
 
     /**
-     * Answers {@link NodeEvent.Inspected}.
+     * Answers {@link NodeEvent.InspectionRequested}.
      *
-     * @param report an encoded {@link Report}; empty to refuse
+     * @param report an encoded {@link InspectionReport}; empty to refuse
      */
-    record AnswerInspection(long stream, byte[] report) implements NodeCommand {}
+    record RespondToInspection(long stream, byte[] report) implements NodeCommand {}
 
     /** Also opens packets sealed with this key. */
-    record AddKey(@Secret byte[] key) implements NodeCommand {}
+    record InstallKey(@Secret byte[] key) implements NodeCommand {}
 
     /** Seals with this key from now on. Refused if the key was not added. */
     record UseKey(@Secret byte[] key) implements NodeCommand {}

@@ -14,18 +14,18 @@ public sealed interface NodeEvent extends Event {
      * @param from sender of the last such packet
      * @param packets dropped for this reason since the last event
      */
-    record Refused(Address from, Reason reason, long packets) implements NodeEvent {}
+    record PacketsRejected(Address from, Reason reason, long packets) implements NodeEvent {}
 
     /**
-     * A tool asks about this node's cluster, see {@link Inspection}. {@link NodeCommand.AnswerInspection} answers it.
+     * A tool asks about this node's cluster, see {@link Inspection}. {@link NodeCommand.RespondToInspection} answers it.
      *
      * @param member the member that it asks about; empty for all
      */
-    record Inspected(long stream, String member) implements NodeEvent {}
+    record InspectionRequested(long stream, String member) implements NodeEvent {}
 
     /** Addresses to remember for the next start. Published when they change, at most once a minute. */
-    record Remember(List<Address> addresses) implements NodeEvent {
-        public Remember {
+    record KnownPeersChanged(List<Address> addresses) implements NodeEvent {
+        public KnownPeersChanged {
             addresses = List.copyOf(addresses);
         }
     }

@@ -1,6 +1,6 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.coordinates.Coordinates;
+import dev.grapevine.coordinates.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
@@ -12,11 +12,11 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Status;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.WallClock;
 import dev.grapevine.query.QueryCommand;
-import dev.grapevine.rpc.CallCommand;
-import dev.grapevine.rumor.Rumors;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rumor.RumorProtocol;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
@@ -24,11 +24,11 @@ import dev.grapevine.swim.Membership;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Route;
 import dev.grapevine.topic.TopicCommand;
-import dev.grapevine.topic.Topics;
+import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.Introduction;
+import dev.grapevine.wire.Handshake;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -63,15 +63,15 @@ public final class NodeMachine implements Machine {
 
     private final NodeSettings settings;
     private final Envelope envelope;
-    private final Contacts contacts;
+    private final PeerSessions contacts;
     private final Membership membership;
-    private final Protocols protocols;
+    private final ProtocolDispatcher protocols;
     private final PacketWriter writer;
     private final NodeStreams streams;
     private final UnaryOperator<Member> interner;
     private final RandomGenerator samples; // separate, so that protocols do not change the random draws of membership
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
-    private final List<Part> decoded = new ArrayList<>();
+    private final List<TypedMessage> decoded = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
     private long received;
@@ -103,20 +103,20 @@ public final class NodeMachine implements Machine {
                 PROTOCOL);
         envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
-        contacts = new Contacts(envelope, settings.parts().dayNanos() / 2);
+        contacts = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
         writer = new PacketWriter(envelope, contacts, membership.queue(), membership::transmissions);
         streams = new NodeStreams(new Arrivals(), writer, envelope);
-        protocols = new Protocols(settings, random);
+        protocols = new ProtocolDispatcher(settings, random);
         samples = random.split();
-        Coordinates coordinates = protocols.get(Coordinates.class);
-        membership.prefer(coordinates::detourNanos);
+        CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
+        membership.preferRelays(coordinates::detourNanos);
     }
 
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
         if (done) {
-            if (input instanceof Input.Commanded commanded)
-                effects.add(new Effect.Refuse(commanded.id(), "it has left"));
+            if (input instanceof Input.CommandReceived commanded)
+                effects.add(new Effect.Reject(commanded.id(), "it has left"));
             return;
         }
         contacts.begin(nowNanos, effects, membership.self(), membership.liveMembers());
@@ -135,11 +135,12 @@ public final class NodeMachine implements Machine {
             case Input.StreamDrained(long stream) -> streams.drained(stream);
             case Input.StreamEnded(long stream) -> streams.finish(stream);
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
-            case Input.Commanded(long id, Command command) -> command(id, command);
+            case Input.CommandReceived(long id, Command command) -> command(id, command);
             case Input.WallClock(long epochMillis) -> {
                 // A copy of this process must not use the same counters again.
-                if (envelope.sealed() && clock.isBreak(epochMillis)) envelope.renewSalt(epochMillis ^ nowNanos);
-                long sleptNanos = clock.read(epochMillis, nowNanos);
+                if (envelope.isEncrypted() && clock.isDiscontinuity(epochMillis))
+                    envelope.renewSalt(epochMillis ^ nowNanos);
+                long sleptNanos = clock.update(epochMillis, nowNanos);
                 if (sleptNanos != 0) protocols.slept(sleptNanos, context);
                 membership.wallClock(epochMillis, nowNanos);
             }
@@ -173,8 +174,8 @@ public final class NodeMachine implements Machine {
     private void tick() {
         if (context.nowNanos >= rememberDueNanos) {
             if (rememberDueNanos > 0) remember();
-            else if (!settings.remembered().isEmpty())
-                toMembership(new Membership.Input.Remember(settings.remembered()));
+            else if (!settings.knownPeers().isEmpty())
+                toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
             rememberDueNanos = context.nowNanos + rememberNanos;
             rememberNanos = Math.min(2 * rememberNanos, REMEMBER_NANOS);
         }
@@ -192,14 +193,14 @@ public final class NodeMachine implements Machine {
             if (addresses.size() < REMEMBERED
                     && member.status() != Status.LEFT
                     && !member.name().equals(settings.name())) addresses.add(member.address());
-        context.publish(new NodeEvent.Remember(addresses));
+        context.publish(new NodeEvent.KnownPeersChanged(addresses));
     }
 
     private void command(long id, Command command) {
         try {
-            Member holder = membership.holderOfName();
+            Member holder = membership.conflictingMember();
             if (holder != null && needsCluster(command)) throw new IllegalStateException(nameTaken(holder));
-            if (settings.membership().partial() && needsEverybody(command))
+            if (settings.membership().partialView() && needsEverybody(command))
                 throw new IllegalArgumentException("a node that knows its neighbours only cannot do this: "
                         + command.getClass().getSimpleName());
             if (protocols.commanded(id, command, context)) return;
@@ -222,32 +223,32 @@ public final class NodeMachine implements Machine {
         return !(command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
                 || command instanceof MemberCommand.SetAddress
-                || command instanceof MemberCommand.ListensOn
-                || command instanceof NodeCommand.AnswerInspection);
+                || command instanceof MemberCommand.SetListenAddresses
+                || command instanceof NodeCommand.RespondToInspection);
     }
 
     private static boolean needsEverybody(Command command) {
         return command instanceof StateCommand
                 || command instanceof QueryCommand
-                || command instanceof CallCommand
-                || command instanceof TopicCommand.Ask
-                || command instanceof MemberCommand.Forget
+                || command instanceof RpcCommand
+                || command instanceof TopicCommand.CountDeliveries
+                || command instanceof MemberCommand.ForceLeave
                 || command instanceof MemberCommand.SetAddress;
     }
 
     private void commanded(long id, MemberCommand command) {
-        if (command instanceof MemberCommand.Forget(String name)) {
+        if (command instanceof MemberCommand.ForceLeave(String name)) {
             Member member = membership.member(name);
             if (member == null) throw new IllegalArgumentException("no member is called " + name);
             if (member.status() != Status.FAILED)
                 throw new IllegalArgumentException(name + " has not failed: only a failed member can be forgotten");
         }
         if (command instanceof MemberCommand.Leave) leaveCommand = id;
-        toMembership(new Membership.Input.Commanded(command));
+        toMembership(new Membership.Input.CommandReceived(command));
         switch (command) {
             case MemberCommand.Join join -> {
                 joins.add(id);
-                joinDueNanos = context.nowNanos + settings.membership().seedNanos();
+                joinDueNanos = context.nowNanos + settings.membership().seedRetryNanos();
             }
             case MemberCommand.Leave leave -> {} // answered when it is done
             default -> context.answer(id, NodeCommand.Done.DONE);
@@ -256,21 +257,21 @@ public final class NodeMachine implements Machine {
 
     private void commanded(NodeCommand command) {
         switch (command) {
-            case NodeCommand.AnswerInspection(long stream, byte[] report) ->
-                streams.write(stream, new Part(Inspection.TYPE, new Inspection.Answer(report)));
-            case NodeCommand.AddKey(byte[] key) -> envelope.changeKeys(ring -> ring.plus(key));
+            case NodeCommand.RespondToInspection(long stream, byte[] report) ->
+                streams.write(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
+            case NodeCommand.InstallKey(byte[] key) -> envelope.changeKeys(ring -> ring.install(key));
             case NodeCommand.UseKey(byte[] key) -> {
                 envelope.changeKeys(ring -> ring.use(key));
                 contacts.forgetKeys();
                 streams.renew();
             }
-            case NodeCommand.RemoveKey(byte[] key) -> envelope.changeKeys(ring -> ring.minus(key));
+            case NodeCommand.RemoveKey(byte[] key) -> envelope.changeKeys(ring -> ring.remove(key));
         }
     }
 
     /** Answers join commands once this node has joined or was refused. */
     private void settleJoins() {
-        Member holder = membership.holderOfName();
+        Member holder = membership.conflictingMember();
         if (holder != null) {
             for (long id : joins) context.refuse(id, nameTaken(holder));
             joins.clear();
@@ -284,7 +285,7 @@ public final class NodeMachine implements Machine {
     }
 
     private String nameTaken(Member holder) {
-        return new MembershipEvent.Duplicate(holder, membership.self(), true, holder.address()).sentence();
+        return new MembershipEvent.NameConflict(holder, membership.self(), true, holder.address()).message();
     }
 
     // ---- packets ----
@@ -295,19 +296,19 @@ public final class NodeMachine implements Machine {
     private boolean messages(ByteBuffer body, Route from, NodeStreams.@Nullable Stream stream) {
         decoded.clear();
         try {
-            Part.forEach(body, this::decode);
+            TypedMessage.forEach(body, this::decode);
         } catch (MalformedPacketException e) {
             contacts.bad(e.reason(), from.address());
             return false;
         }
         received++;
         for (int i = 0; i < decoded.size(); i++) {
-            Part part = decoded.get(i);
+            TypedMessage part = decoded.get(i);
             switch (part.message()) {
                 case Message.Join join when !contacts.isSenderProven() -> {} // the answer might go to a forged address
                 case Message message -> toMembership(new Membership.Input.Received(from, message));
-                case Inspection.Question(String member) -> {
-                    if (stream != null) context.publish(new NodeEvent.Inspected(stream.id, member));
+                case Inspection.Request(String member) -> {
+                    if (stream != null) context.publish(new NodeEvent.InspectionRequested(stream.id, member));
                 }
                 case Encodable message -> protocols.received(part.type(), sender(from, stream), message, context);
             }
@@ -318,7 +319,7 @@ public final class NodeMachine implements Machine {
     // A stream's remote port is random, so the first message on a protocol stream names the sender.
     private Address sender(Route from, NodeStreams.@Nullable Stream stream) {
         if (stream == null) return from.address();
-        if (stream.sender == null && decoded.getFirst().message() instanceof Message.Known(Member sender))
+        if (stream.sender == null && decoded.getFirst().message() instanceof Message.MemberRecord(Member sender))
             stream.sender = sender.address();
         return stream.sender == null ? from.address() : stream.sender;
     }
@@ -327,11 +328,11 @@ public final class NodeMachine implements Machine {
         Encodable read = read(type, fields, this::met);
         if (read == null) return; // a newer version sent it
         if (decoded.size() >= MAX_MESSAGES) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
-        decoded.add(new Part(type, read));
+        decoded.add(new TypedMessage(type, read));
     }
 
     private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> met) {
-        if (type == Inspection.TYPE) return new Inspection.Question("").pass(Fields.from(fields));
+        if (type == Inspection.TYPE) return new Inspection.Request("").visitFields(Fields.reader(fields));
         return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, met);
     }
 
@@ -374,7 +375,7 @@ public final class NodeMachine implements Machine {
     private void perform(Membership.Effect effect) {
         switch (effect) {
             case Membership.Effect.Send(Route to, Message message) -> {
-                if (to.stream() != 0) streams.write(to.stream(), Part.of(message));
+                if (to.stream() != 0) streams.write(to.stream(), TypedMessage.of(message));
                 else {
                     // A probe without a digest is one of many, or is made for another node.
                     if (message instanceof Message.Ping ping && ping.digest() != 0)
@@ -391,8 +392,8 @@ public final class NodeMachine implements Machine {
             }
             case Membership.Effect.Resolve(String host, int port) ->
                 context.effects.add(new Effect.Resolve(host, port));
-            case Membership.Effect.Differs(Address peer) -> protocols.differs(peer, context);
-            case Membership.Effect.Measured(Member member, long roundTripNanos) -> {
+            case Membership.Effect.DigestMismatch(Address peer) -> protocols.differs(peer, context);
+            case Membership.Effect.RttMeasured(Member member, long roundTripNanos) -> {
                 contacts.proven(member.address()); // the answer had a number that only this member received
                 protocols.measured(member, roundTripNanos, context);
             }
@@ -405,10 +406,10 @@ public final class NodeMachine implements Machine {
         }
     }
 
-    private final class Context implements Protocols.Surroundings {
+    private final class Context implements ProtocolDispatcher.Surroundings {
         private long nowNanos;
         private Effects effects = new Effects();
-        private Roster roster = Roster.EMPTY;
+        private MemberSnapshot roster = MemberSnapshot.EMPTY;
         private long rosterVersion = -1;
         private long rosterNanos;
 
@@ -428,18 +429,18 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public Roster roster() {
+        public MemberSnapshot snapshot() {
             long atLeastNanos =
-                    Math.max(settings.exchange().periodNanos() / 2, membership.liveMembers() * ROSTER_NANOS_PER_MEMBER);
-            return rosterVersion >= 0 && nowNanos - rosterNanos < atLeastNanos ? roster : rosterNow();
+                    Math.max(settings.rumors().intervalNanos() / 2, membership.liveMembers() * ROSTER_NANOS_PER_MEMBER);
+            return rosterVersion >= 0 && nowNanos - rosterNanos < atLeastNanos ? roster : freshSnapshot();
         }
 
         @Override
-        public Roster rosterNow() {
+        public MemberSnapshot freshSnapshot() {
             if (membership.version() == rosterVersion) return roster;
             rosterVersion = membership.version();
             rosterNanos = nowNanos;
-            roster = Roster.of(membership.members(), settings.name());
+            roster = MemberSnapshot.of(membership.members(), settings.name());
             return roster;
         }
 
@@ -459,17 +460,17 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public boolean isSeeking() {
-            return membership.isSeeking();
+        public boolean isJoining() {
+            return membership.isJoining();
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             return membership.samplePeers(count, samples);
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return writer.bodyBytes() - PART_HEADER_BYTES;
         }
 
@@ -484,7 +485,7 @@ public final class NodeMachine implements Machine {
 
         @Override
         public void renew() {
-            toMembership(new Membership.Input.Renew());
+            toMembership(new Membership.Input.NewGeneration());
         }
 
         @Override
@@ -494,12 +495,12 @@ public final class NodeMachine implements Machine {
 
         @Override
         public void answer(long id, Object result) {
-            effects.add(new Effect.Answer(id, result));
+            effects.add(new Effect.Complete(id, result));
         }
 
         @Override
         public void refuse(long id, String reason) {
-            effects.add(new Effect.Refuse(id, reason));
+            effects.add(new Effect.Reject(id, reason));
         }
     }
 
@@ -514,13 +515,13 @@ public final class NodeMachine implements Machine {
     }
 
     /** The rumors of this node. */
-    public Rumors rumors() {
-        return protocols.get(Rumors.class);
+    public RumorProtocol rumors() {
+        return protocols.get(RumorProtocol.class);
     }
 
     /** The topics of this node. */
-    public Topics topics() {
-        return protocols.get(Topics.class);
+    public TopicProtocol topics() {
+        return protocols.get(TopicProtocol.class);
     }
 
     /** The replicated state of this node. */
@@ -548,10 +549,10 @@ public final class NodeMachine implements Machine {
      * of them. Returns false instead if packets are sealed.
      */
     public boolean peek(ByteBuffer packet, Consumer<@Nullable Encodable> each) {
-        if (envelope.sealed()) return false;
+        if (envelope.isEncrypted()) return false;
         ByteBuffer body = envelope.body(packet);
-        if (envelope.isIntroduced(packet)) each.accept(Introduction.decode(body, false));
-        Part.forEach(body, (fields, type) -> each.accept(read(type, fields, UnaryOperator.identity())));
+        if (envelope.hasHandshake(packet)) each.accept(Handshake.decode(body, false));
+        TypedMessage.forEach(body, (fields, type) -> each.accept(read(type, fields, UnaryOperator.identity())));
         return true;
     }
 }

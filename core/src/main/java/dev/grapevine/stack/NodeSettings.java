@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param keys null for packets in clear
  * @param secret 64 random bits that nobody else learns, new for every start
  * @param membership times and limits
- * @param exchange how rumors spread
- * @param remembered addresses from an earlier run, tried like seeds
- * @param parts settings of the other protocols
+ * @param rumors how rumors spread
+ * @param knownPeers addresses from an earlier run, tried like seeds
+ * @param protocols settings of the other protocols
  */
 public record NodeSettings(
         String cluster,
@@ -32,16 +32,16 @@ public record NodeSettings(
         @Nullable KeyRing keys,
         long secret,
         MembershipSettings membership,
-        RumorSettings exchange,
-        List<Address> remembered,
-        PartSettings parts) {
+        RumorSettings rumors,
+        List<Address> knownPeers,
+        ProtocolSettings protocols) {
     public NodeSettings {
-        remembered = List.copyOf(remembered);
+        knownPeers = List.copyOf(knownPeers);
     }
 
     /** The same settings with another way to exchange rumors. */
-    public NodeSettings withExchange(RumorSettings exchange) {
+    public NodeSettings withRumors(RumorSettings rumors) {
         return new NodeSettings(
-                cluster, name, generation, address, tags, keys, secret, membership, exchange, remembered, parts);
+                cluster, name, generation, address, tags, keys, secret, membership, rumors, knownPeers, protocols);
     }
 }

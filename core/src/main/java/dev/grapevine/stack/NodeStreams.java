@@ -11,7 +11,7 @@ import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.MalformedPacketException;
-import dev.grapevine.wire.ProcessSecret.Use;
+import dev.grapevine.wire.ProcessSecret.Purpose;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -63,10 +63,10 @@ final class NodeStreams {
         @Nullable
         Address sender;
 
-        final StreamSeal seal;
-        private final List<Part> waiting = new ArrayList<>(); // until it is connected
+        final StreamSession seal;
+        private final List<TypedMessage> waiting = new ArrayList<>(); // until it is connected
         private final boolean ofParts;
-        private Frames frames = new Frames(MAX_STREAM_PACKET);
+        private FrameDecoder frames = new FrameDecoder(MAX_STREAM_PACKET);
         private long waitingBytes;
         private boolean connected;
         private boolean answered;
@@ -74,7 +74,7 @@ final class NodeStreams {
         private boolean useless;
         private boolean refusedMore;
 
-        Stream(long id, Address peer, StreamSeal seal, int probe, boolean ofParts) {
+        Stream(long id, Address peer, StreamSession seal, int probe, boolean ofParts) {
             this.id = id;
             this.seal = seal;
             this.peer = peer;
@@ -114,15 +114,15 @@ final class NodeStreams {
 
     /** Opens a stream and sends {@code message} on it. Answers arrive on the same stream. */
     void open(Address peer, int probe, Message message, long timeoutNanos) {
-        Stream made = new Stream(++last, peer, new StreamSeal(envelope), probe, false);
-        made.waiting.add(Part.of(message));
+        Stream made = new Stream(++last, peer, new StreamSession(envelope), probe, false);
+        made.waiting.add(TypedMessage.of(message));
         open(made, timeoutNanos);
     }
 
     /** Sends a protocol message on the stream to {@code peer}. Returns false if too much waits for it already. */
     boolean send(Address peer, int type, Encodable message, long timeoutNanos) {
         Stream known = ofParts.get(peer);
-        Stream stream = known == null ? new Stream(++last, peer, new StreamSeal(envelope), -1, true) : known;
+        Stream stream = known == null ? new Stream(++last, peer, new StreamSession(envelope), -1, true) : known;
         if (stream.waitingBytes > MAX_WAITING_BYTES || known == null && streams.size() >= MAX_STREAMS) {
             stream.refusedMore = true;
             return false;
@@ -132,7 +132,7 @@ final class NodeStreams {
             ofParts.put(peer, stream);
             open(stream, timeoutNanos);
         }
-        Part part = new Part(type, message);
+        TypedMessage part = new TypedMessage(type, message);
         if (stream.connected) write(stream, part);
         else stream.waiting.add(part);
         used(stream);
@@ -160,8 +160,8 @@ final class NodeStreams {
     private void start(Stream ours) {
         ours.connected = true;
         write(ours); // a first packet without messages proves the sender at little cost for the receiver
-        Part sender = ours.ofParts && self != null ? Part.of(new Message.Known(self)) : null;
-        for (Part part : ours.waiting) {
+        TypedMessage sender = ours.ofParts && self != null ? TypedMessage.of(new Message.MemberRecord(self)) : null;
+        for (TypedMessage part : ours.waiting) {
             if (sender == null) write(ours, part);
             else write(ours, sender, part);
             sender = null;
@@ -183,18 +183,18 @@ final class NodeStreams {
             effects.add(new Effect.CloseStream(id));
             return;
         }
-        StreamSeal seal = new StreamSeal(envelope, envelope.secret().of(Use.GREETING, id, nowNanos, 0));
+        StreamSession seal = new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, id, nowNanos, 0));
         Stream theirs = new Stream(id, from, seal, -1, false);
         theirs.frames.allow(MAX_STRANGER_PACKET);
         streams.put(id, theirs);
         strangers.add(id);
         idle.set(id, nowNanos + STRANGER_NANOS);
         if (strangers.size() > MAX_STRANGERS) finish(strangers.iterator().next());
-        if (envelope.sealed()) effects.add(new Effect.WriteStream(id, seal.greeting()));
+        if (envelope.isEncrypted()) effects.add(new Effect.WriteStream(id, seal.greeting()));
     }
 
     /** Answers on a stream if it is still open. */
-    void write(long id, Part part) {
+    void write(long id, TypedMessage part) {
         Stream known = streams.get(id);
         if (known != null && !known.closed) write(known, part);
     }
@@ -205,7 +205,7 @@ final class NodeStreams {
         if (!strangers.contains(id)) used(known);
         heldBytes -= known.frames.heldBytes();
         known.useless = !take(known, bytes);
-        if (known.useless) known.frames = new Frames(0);
+        if (known.useless) known.frames = new FrameDecoder(0);
         heldBytes += known.frames.heldBytes();
         // Close a probe's stream after its answer, and any stream with a bad packet.
         if (known.useless || known.probe >= 0 && known.answered) finish(id);
@@ -223,11 +223,11 @@ final class NodeStreams {
         try {
             for (ByteBuffer packet; (packet = known.frames.next()) != null; ) {
                 if (!known.seal.isReady()) {
-                    known.seal.greeted(packet);
+                    known.seal.onHello(packet);
                     start(known);
                     continue;
                 }
-                ByteBuffer body = known.seal.open(packet);
+                ByteBuffer body = known.seal.decode(packet);
                 if (strangers.remove(known.id)) {
                     known.frames.allow(MAX_STREAM_PACKET);
                     used(known);
@@ -252,9 +252,9 @@ final class NodeStreams {
     // ---- both ----
 
     /** Writes messages as one packet. */
-    private void write(Stream stream, Part... parts) {
-        for (Part part : parts) writer.count(part.type(), part.message().sizeBytes());
-        effects.add(new Effect.WriteStream(stream.id, stream.seal.frame(effects, parts)));
+    private void write(Stream stream, TypedMessage... parts) {
+        for (TypedMessage part : parts) writer.count(part.type(), part.message().sizeBytes());
+        effects.add(new Effect.WriteStream(stream.id, stream.seal.encodeFrame(effects, parts)));
     }
 
     private void used(Stream stream) {

@@ -23,12 +23,12 @@ final class PacketWriter {
     static final int MAX_BYTES = 1_400;
 
     private final Envelope envelope;
-    private final Contacts contacts;
+    private final PeerSessions contacts;
     private final UpdateQueue queue;
     private final IntSupplier transmissions; // how often each update is sent
     private final Predicate<Update> packer = this::packUpdate;
-    private final Fields fields = Fields.growing(); // of the next message
-    private final Fields updateFields = Fields.growing(); // of an update that fills the packet before it
+    private final Fields fields = Fields.growingWriter(); // of the next message
+    private final Fields updateFields = Fields.growingWriter(); // of an update that fills the packet before it
     private Effects effects = new Effects();
     private @Nullable ByteBuffer packet;
     private Address to = Address.loopback(0);
@@ -36,9 +36,9 @@ final class PacketWriter {
     private boolean joining; // the packet asks to join
 
     /** Bytes of all messages, by the number of their protocol; 0 for membership. */
-    final long[] sentBytes = new long[Protocols.MOST];
+    final long[] sentBytes = new long[ProtocolDispatcher.MOST];
 
-    PacketWriter(Envelope envelope, Contacts contacts, UpdateQueue queue, IntSupplier transmissions) {
+    PacketWriter(Envelope envelope, PeerSessions contacts, UpdateQueue queue, IntSupplier transmissions) {
         this.envelope = envelope;
         this.contacts = contacts;
         this.queue = queue;
@@ -57,13 +57,13 @@ final class PacketWriter {
     /** Adds a message to the packet for {@code to}, or begins a new packet. */
     void datagram(Address to, int type, Encodable message) {
         encode(message, fields);
-        put(type, fields, room(to, Part.sizeBytes(fields.position())));
+        put(type, fields, room(to, TypedMessage.sizeBytes(fields.position())));
         joining |= message instanceof Message.Join;
     }
 
     private static void encode(Encodable message, Fields fields) {
         fields.clear();
-        message.pass(fields);
+        message.visitFields(fields);
     }
 
     private void put(int type, Fields fields, ByteBuffer into) {
@@ -75,7 +75,7 @@ final class PacketWriter {
 
     /** Adds a message to {@link #sentBytes}. */
     void count(int type, int bytes) {
-        sentBytes[type < Protocols.FIRST_NUMBER ? 0 : type] += bytes;
+        sentBytes[type < ProtocolDispatcher.FIRST_NUMBER ? 0 : type] += bytes;
     }
 
     private ByteBuffer room(Address to, int size) {
@@ -90,13 +90,13 @@ final class PacketWriter {
         ByteBuffer opened = effects.buffer(total);
         this.to = to;
         end = total - trailerBytes();
-        envelope.open(opened);
+        envelope.beginPacket(opened);
         packet = opened;
         return opened;
     }
 
     private int trailerBytes() {
-        return envelope.sealed() ? Envelope.SEAL_TRAILER_BYTES : 0;
+        return envelope.isEncrypted() ? Envelope.TAG_BYTES : 0;
     }
 
     /** Fills the open packet with updates and sends it. */
@@ -126,7 +126,7 @@ final class PacketWriter {
     private boolean packUpdate(Update update) {
         ByteBuffer into = packet;
         encode(update, updateFields);
-        if (into == null || into.position() + Part.sizeBytes(updateFields.position()) > end) return false;
+        if (into == null || into.position() + TypedMessage.sizeBytes(updateFields.position()) > end) return false;
         put(update.type(), updateFields, into);
         return true;
     }

@@ -21,10 +21,10 @@ final class Changes {
         List<Changed> changes = replica.store.shown.changes;
         if (changes.isEmpty() && heldBack.isEmpty()) return;
         for (Changed each : changes) {
-            for (Sibling sibling : each.after().siblings()) replica.clock.saw(sibling.stamp());
+            for (Sibling sibling : each.after().siblings()) replica.clock.saw(sibling.timestamp());
             if (each.key().isShared() || each.after().equals(Entry.ABSENT)) publish(each);
             else {
-                Context past = each.after().context(); // names its owner's origin only
+                VersionVector past = each.after().context(); // names its owner's origin only
                 heldBack.computeIfAbsent(past.origin(0), none -> new TreeMap<>())
                         .put(past.version(0), each);
             }

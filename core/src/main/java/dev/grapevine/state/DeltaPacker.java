@@ -28,7 +28,7 @@ final class DeltaPacker {
     private final boolean toAll;
     private final List<Encoded> packed = new ArrayList<>();
     private final Set<StateKey> sent = new HashSet<>(); // keys of several origins, sent once per message
-    private Fields out = Fields.growing();
+    private Fields out = Fields.growingWriter();
     private boolean isEmpty = true; // the present message has no items
     private long left;
 
@@ -77,7 +77,7 @@ final class DeltaPacker {
     }
 
     private void begin() {
-        out.u8(Fields.kindOf(EXAMPLE, StateMessage.Examples.ALL));
+        out.u8(Fields.typeTagOf(EXAMPLE, StateMessage.Examples.ALL));
         out.flag(toAll);
     }
 
@@ -101,16 +101,16 @@ final class DeltaPacker {
         for (Map.Entry<Long, StateKey> slot : log.after(from).entrySet()) {
             long version = slot.getKey();
             int start = out.position();
-            int origins = out.known();
+            int origins = out.internedCount();
             Entry entry = put(log.origin, slot.getValue(), version, before);
             if (out.position() - start > left && !(isEmpty && packed.isEmpty())) {
-                out.cut(start, origins);
+                out.truncate(start, origins);
                 end(log, from, version - 1, within);
                 return false;
             }
             int most = (packed.size() < MANY ? datagramBytes : BULK_BYTES) - END_BYTES;
             if (out.position() > most && !isEmpty) {
-                out.cut(start, origins);
+                out.truncate(start, origins);
                 end(log, from, version - 1, within);
                 flush(false);
                 from = Math.min(log.clock, version - 1);
@@ -147,8 +147,8 @@ final class DeltaPacker {
     private void flush(boolean more) {
         out.flag(false);
         out.flag(more);
-        packed.add(new Encoded(out.done()));
-        out = Fields.growing();
+        packed.add(new Encoded(out.toByteArray()));
+        out = Fields.growingWriter();
         begin();
         sent.clear();
         isEmpty = true;

@@ -42,7 +42,7 @@ final class Deltas {
         Owed before = owed.get(from);
         if (before != null) before.requests().forEach(requests::putIfAbsent);
         if (owed.size() < MAX_OWED || before != null)
-            owed.put(from, new Owed(requests, replica.nowNanos + 2 * replica.settings.periodNanos()));
+            owed.put(from, new Owed(requests, replica.nowNanos + 2 * replica.settings.intervalNanos()));
         replica.timers.set(StateReplica.Timer.SERVE, replica.budget.whenNanos(quantum()));
     }
 
@@ -136,7 +136,7 @@ final class Deltas {
     void received(Address from, Delta delta) {
         long limit = replica.settings.maxBytes();
         if (store.contents.bytes() > 2 * limit) {
-            if (!overfull) replica.publish(new StateEvent.Overfull(store.contents.bytes(), limit));
+            if (!overfull) replica.publish(new StateEvent.CapacityExceeded(store.contents.bytes(), limit));
             overfull = true;
             return;
         }
@@ -173,7 +173,7 @@ final class Deltas {
 
     /** Whether updates of an origin may be missing that will not arrive on their own. */
     boolean isStuck(OriginLog log) {
-        long patienceNanos = 10 * replica.settings.periodNanos();
+        long patienceNanos = 10 * replica.settings.intervalNanos();
         // Much is still on its way. A comparison now would have it sent twice.
         if (incompleteNanos > 0 && replica.nowNanos - incompleteNanos <= patienceNanos) return false;
         // Updates of this origin still arrive and mostly fill the gap.

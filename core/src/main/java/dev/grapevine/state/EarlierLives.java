@@ -38,18 +38,18 @@ final class EarlierLives {
             }
             each.remove();
             int hidden = replica.store.shown.hide(facts.node());
-            replica.publish(new StateEvent.FactsDied(facts.node(), facts.life(), hidden));
+            replica.publish(new StateEvent.NodeStateExpired(facts.node(), facts.runId(), hidden));
         }
         if (next != Long.MAX_VALUE) replica.timers.set(StateReplica.Timer.BURY, next);
     }
 
     private long untilNanos(Origin facts, long endedNanos) {
         Member now = replica.members.get(facts.node());
-        if (now == null || now.generation() <= facts.life() || facts.node().equals(replica.facts.node()))
+        if (now == null || now.generation() <= facts.runId() || facts.node().equals(replica.facts.node()))
             return replica.nowNanos;
         OriginLog log = replica.store.logs.get(new Origin(now.name(), now.generation(), false));
         if (log != null && log.complete > 0) return replica.nowNanos; // its stored facts only count once all are here
         long lastNanos = log == null ? endedNanos : Math.max(endedNanos, log.changedNanos);
-        return lastNanos + PATIENCE_PERIODS * replica.settings.periodNanos();
+        return lastNanos + PATIENCE_PERIODS * replica.settings.intervalNanos();
     }
 }

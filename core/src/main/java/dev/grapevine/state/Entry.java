@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param context covers every sibling
  * @param siblings ascending by dot
  */
-public record Entry(Context context, List<Sibling> siblings) {
-    static final Entry ABSENT = new Entry(Context.EMPTY, List.of());
+public record Entry(VersionVector context, List<Sibling> siblings) {
+    static final Entry ABSENT = new Entry(VersionVector.EMPTY, List.of());
 
     /**
      * The updates that a node has completed. If it completed a sibling's update but lacks the sibling, the value was
@@ -48,13 +48,13 @@ public record Entry(Context context, List<Sibling> siblings) {
     }
 
     /** Passes the siblings of an entry with this past. */
-    Entry pass(Fields f, StateKey key, Context past) {
+    Entry pass(Fields f, StateKey key, VersionVector past) {
         // A fact has one origin, of its owner. A shared entry has only writers of shared entries.
-        for (int i = 0; i < past.size() && f.reads(); i++)
+        for (int i = 0; i < past.size() && f.isReading(); i++)
             f.check(past.origin(i).node().equals(key.owner()) && (key.isShared() || past.size() == 1));
         List<Sibling> all =
                 f.list(siblings, Integer.MAX_VALUE, 4, Sibling.EXAMPLE, (each, same) -> each.pass(f, key, past));
-        if (!f.reads()) return this;
+        if (!f.isReading()) return this;
         for (int i = 1; i < all.size(); i++) f.check(all.get(i - 1).compareTo(all.get(i)) < 0);
         return new Entry(past, List.copyOf(all));
     }
@@ -67,7 +67,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     /** Whether this is just one write without a time, with this version. */
     boolean isOnly(long version) {
         Sibling only = only();
-        return only != null && only.version() == version && only.stamp() == 0;
+        return only != null && only.version() == version && only.timestamp() == 0;
     }
 
     /** The write that is all of this entry; null if there is more. */
@@ -80,7 +80,7 @@ public record Entry(Context context, List<Sibling> siblings) {
 
     /** An entry of just one write. */
     static Entry of(Sibling only) {
-        return new Entry(Context.of(only.origin(), only.version()), List.of(only));
+        return new Entry(VersionVector.of(only.origin(), only.version()), List.of(only));
     }
 
     /** Whether no value is so large that its bytes are sent apart. */
@@ -102,7 +102,7 @@ public record Entry(Context context, List<Sibling> siblings) {
         filled.replaceAll(each -> {
             ContentId id = each.value().isPresent() ? null : each.value().id();
             Value value = id == null ? null : known.apply(id);
-            return value == null ? each : new Sibling(each.origin(), each.version(), each.stamp(), value);
+            return value == null ? each : new Sibling(each.origin(), each.version(), each.timestamp(), value);
         });
         return new Entry(context, List.copyOf(filled));
     }
@@ -114,7 +114,7 @@ public record Entry(Context context, List<Sibling> siblings) {
 
     /** The same values without the past that they replaced. */
     Entry withoutPast() {
-        Context kept = Context.EMPTY;
+        VersionVector kept = VersionVector.EMPTY;
         for (Sibling each : siblings) kept = kept.with(each.origin(), context.get(each.origin()));
         return new Entry(kept, siblings);
     }
@@ -125,7 +125,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     }
 
     /** Adds a write whose author saw {@code seen}. It replaces exactly the values covered by {@code seen}. */
-    Entry written(Context seen, Sibling written) {
+    Entry written(VersionVector seen, Sibling written) {
         List<Sibling> kept = new ArrayList<>(1);
         for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
         insert(kept, written);
@@ -133,7 +133,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     }
 
     /** Removes exactly the values covered by {@code seen}. The removal has a version like a write. */
-    Entry removed(Context seen, Origin origin, long version) {
+    Entry removed(VersionVector seen, Origin origin, long version) {
         List<Sibling> kept = new ArrayList<>(0);
         for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
         return new Entry(context.join(seen).with(origin, version), List.copyOf(kept));
@@ -146,7 +146,7 @@ public record Entry(Context context, List<Sibling> siblings) {
             insert(
                     renumbered,
                     each.origin().equals(before) && each.version() == context.get(before)
-                            ? new Sibling(origin, version, each.stamp(), each.value())
+                            ? new Sibling(origin, version, each.timestamp(), each.value())
                             : each);
         return new Entry(context.with(origin, version), List.copyOf(renumbered));
     }
@@ -166,14 +166,14 @@ public record Entry(Context context, List<Sibling> siblings) {
         for (Sibling each : siblings) if (other.has(each) || !each.isIn(other.context)) merged.add(each);
         for (Sibling each : other.siblings)
             if (!has(each) && !each.isIn(context) && !seen.covers(each.origin(), each.version())) insert(merged, each);
-        Context joined = context.join(other.context);
+        VersionVector joined = context.join(other.context);
         if (joined.equals(context) && merged.equals(siblings)) return this;
         if (joined.equals(other.context) && merged.equals(other.siblings)) return other; // share the equal object
         return new Entry(joined, List.copyOf(merged));
     }
 
     /** Without the siblings that another store knew and no longer has; {@code cut} is what that store had completed. */
-    Entry without(Entry theirs, Context cut) {
+    Entry without(Entry theirs, VersionVector cut) {
         List<Sibling> kept = new ArrayList<>(siblings.size());
         for (Sibling each : siblings)
             if (theirs.has(each) || !each.isIn(cut) && !each.isIn(theirs.context)) kept.add(each);
@@ -229,7 +229,7 @@ public record Entry(Context context, List<Sibling> siblings) {
     public Sibling latest() {
         Sibling latest = siblings.getFirst();
         for (int i = 1; i < siblings.size(); i++)
-            if (siblings.get(i).stamp() >= latest.stamp()) latest = siblings.get(i);
+            if (siblings.get(i).timestamp() >= latest.timestamp()) latest = siblings.get(i);
         return latest;
     }
 }

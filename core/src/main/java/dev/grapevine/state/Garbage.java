@@ -33,7 +33,7 @@ final class Garbage {
     }
 
     private boolean isForgettable(Entry entry) {
-        Context past = entry.context();
+        VersionVector past = entry.context();
         int values = entry.siblings().size();
         if (past.size() > (values == 0 ? 0 : values + spareOrigins)) return true;
         if (past.size() == 1) return false; // its values need its only origin
@@ -52,10 +52,10 @@ final class Garbage {
      * The versions that every member must have seen before the present pasts can be forgotten. Skips pasts that the
      * store itself has not seen completely, so that they do not delay others.
      */
-    Context cut(int atMost) {
-        Context cut = Context.EMPTY;
+    VersionVector cut(int atMost) {
+        VersionVector cut = VersionVector.EMPTY;
         for (StateKey key : keys) {
-            Context past = store.known(key).context();
+            VersionVector past = store.known(key).context();
             if (!store.hasSeen(past)) continue;
             if (cut.size() + past.size() > atMost && cut.size() > 0) break;
             cut = cut.join(past);
@@ -67,7 +67,7 @@ final class Garbage {
      * Every member of this node's view has seen {@code cut}. Forgets the pasts within it and returns the number of
      * keys.
      */
-    int collect(Context cut) {
+    int collect(VersionVector cut) {
         return forget(past -> past.isIn(cut::covers));
     }
 
@@ -79,7 +79,7 @@ final class Garbage {
         return forget(past -> past.size() > LONGEST && past.only(isOver).size() > LONGEST);
     }
 
-    private int forget(Predicate<Context> which) {
+    private int forget(Predicate<VersionVector> which) {
         int forgotten = 0;
         for (StateKey key : List.copyOf(keys)) {
             Entry before = store.known(key);

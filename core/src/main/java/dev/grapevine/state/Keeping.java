@@ -66,13 +66,14 @@ final class Keeping {
     }
 
     /** The changes since the last call; null if there are none. */
-    StateEvent.@Nullable Keep changes() {
-        List<Stored> items = new ArrayList<>();
+    StateEvent.@Nullable Persist changes() {
+        List<StorageRecord> items = new ArrayList<>();
         for (ContentId id : changedContents) {
             Value value = store.contents.get(id);
             if (!store.contents.isShared(id)) {
-                if (storedContents.remove(id)) items.add(new Stored(KeptCodec.key(id), null));
-            } else if (value != null && storedContents.add(id)) items.add(new Stored(KeptCodec.key(id), value.bytes()));
+                if (storedContents.remove(id)) items.add(new StorageRecord(KeptCodec.key(id), null));
+            } else if (value != null && storedContents.add(id))
+                items.add(new StorageRecord(KeptCodec.key(id), value.bytes()));
         }
         changedContents.clear();
         for (StateKey key : changed) items.add(stored(key).get());
@@ -81,29 +82,29 @@ final class Keeping {
             // The disk still has the forgotten pasts, until one of their entries changes.
             if (log.storedComplete == log.complete && changed.isEmpty()) return false;
             log.stored();
-            items.add(new Stored(KeptCodec.key(log.origin), KeptCodec.progress(log)));
+            items.add(new StorageRecord(KeptCodec.key(log.origin), KeptCodec.progress(log)));
             return true;
         });
         changed.clear();
-        for (Origin origin : forgotten) items.add(new Stored(KeptCodec.key(origin), null));
+        for (Origin origin : forgotten) items.add(new StorageRecord(KeptCodec.key(origin), null));
         forgotten.clear();
-        return items.isEmpty() ? null : new StateEvent.Keep(items);
+        return items.isEmpty() ? null : new StateEvent.Persist(items);
     }
 
     /** Everything that belongs on disk now. Other threads may call the suppliers, which encode it. */
-    List<Supplier<Stored>> all() {
-        List<Supplier<Stored>> items = new ArrayList<>();
+    List<Supplier<StorageRecord>> all() {
+        List<Supplier<StorageRecord>> items = new ArrayList<>();
         for (ContentId id : store.contents.ids()) {
             Value value = store.contents.get(id);
             if (value != null && store.contents.isShared(id))
-                items.add(() -> new Stored(KeptCodec.key(id), value.bytes()));
+                items.add(() -> new StorageRecord(KeptCodec.key(id), value.bytes()));
         }
         for (StateKey key : store.entries().keySet()) if (isKept(key)) items.add(stored(key));
         for (StateKey key : store.pending.keySet())
             if (isKept(key) && !store.entries().containsKey(key)) items.add(stored(key));
         for (OriginLog log : store.logs.everything())
             if (log.origin.shared() && log.complete > 0) {
-                Stored progress = new Stored(KeptCodec.key(log.origin), KeptCodec.progress(log));
+                StorageRecord progress = new StorageRecord(KeptCodec.key(log.origin), KeptCodec.progress(log));
                 items.add(() -> progress);
             }
         return items;
@@ -113,7 +114,7 @@ final class Keeping {
         return key.isShared() || key.owner().equals(self);
     }
 
-    private Supplier<Stored> stored(StateKey key) {
+    private Supplier<StorageRecord> stored(StateKey key) {
         Entry known = store.known(key);
         Entry shown = store.entries().getOrDefault(key, Entry.ABSENT);
         return () -> {
@@ -121,7 +122,7 @@ final class Keeping {
             if (key.isShared() && !known.equals(Entry.ABSENT)) value = KeptCodec.value(new Saved(key, known, shown));
             else if (!key.isShared() && known.hasValue())
                 value = known.latest().value().bytes();
-            return new Stored(KeptCodec.key(key), value);
+            return new StorageRecord(KeptCodec.key(key), value);
         };
     }
 }

@@ -44,18 +44,18 @@ final class KeptCodec {
     }
 
     static byte[] key(Origin origin) {
-        return bytes(PROGRESS, out -> out.i64(origin.life()));
+        return bytes(PROGRESS, out -> out.i64(origin.runId()));
     }
 
     private static byte[] bytes(byte kind, Consumer<Fields> rest) {
-        Fields out = Fields.growing();
+        Fields out = Fields.growingWriter();
         out.u8(kind);
         rest.accept(out);
-        return out.done();
+        return out.toByteArray();
     }
 
     private static Fields after(byte[] key) {
-        return Fields.from(ByteBuffer.wrap(key).position(1));
+        return Fields.reader(ByteBuffer.wrap(key).position(1));
     }
 
     static String fact(byte[] key) {
@@ -71,28 +71,28 @@ final class KeptCodec {
     }
 
     static byte[] progress(OriginLog log) {
-        Fields out = Fields.growing();
+        Fields out = Fields.growingWriter();
         for (long each : new long[] {log.complete, log.collected}) out.varint(each, 0, Origin.MAX_VERSION);
-        return out.done();
+        return out.toByteArray();
     }
 
     static long[] progress(byte[] value) {
-        Fields in = Fields.from(ByteBuffer.wrap(value));
+        Fields in = Fields.reader(ByteBuffer.wrap(value));
         return new long[] {in.varint(0L, 0, Origin.MAX_VERSION), in.varint(0L, 0, Origin.MAX_VERSION)};
     }
 
     static byte[] value(Saved item) {
         Sibling only = item.known().only();
         if (only != null && only.value().isSmall()) return written(only);
-        Fields out = Fields.growing();
+        Fields out = Fields.growingWriter();
         item.known().pass(out, item.key());
-        if (item.known().isWhole() || item.shown().equals(Entry.ABSENT)) return out.done();
-        Fields until = Fields.growing(); // origins are numbered anew
+        if (item.known().isWhole() || item.shown().equals(Entry.ABSENT)) return out.toByteArray();
+        Fields until = Fields.growingWriter(); // origins are numbered anew
         item.shown().pass(until, item.key());
         for (Sibling each : item.shown().siblings())
             if (each.value().id() != null) until.bytes(each.value().bytes(), Value.MAX_BYTES);
-        out.raw(until.done(), until.position());
-        return out.done();
+        out.raw(until.toByteArray(), until.position());
+        return out.toByteArray();
     }
 
     /**
@@ -103,17 +103,17 @@ final class KeptCodec {
      * @throws MalformedPacketException if this class did not write these bytes
      */
     static Saved entry(byte[] key, byte[] value, Saved before) {
-        StateKey name = name(key, before.key().space());
+        StateKey name = name(key, before.key().namespace());
         if (value.length > 0 && value[0] == 0) {
             Entry only = Entry.of(written(value, before.known().context()));
             return new Saved(name, only, only);
         }
         ByteBuffer from = ByteBuffer.wrap(value);
-        Entry known = before.known().pass(Fields.from(from), name);
+        Entry known = before.known().pass(Fields.reader(from), name);
         Entry shown = known.isWhole() ? known : Entry.ABSENT;
         if (from.hasRemaining() && !known.isWhole())
             shown = Entry.ABSENT
-                    .pass(Fields.from(from), name)
+                    .pass(Fields.reader(from), name)
                     .filled(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
         if (from.hasRemaining() || !shown.isWhole())
             throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
@@ -122,11 +122,11 @@ final class KeptCodec {
 
     private static byte[] written(Sibling only) {
         byte[] value = only.value().bytes();
-        int size = 1 + Long.BYTES + Wire.varintSize(only.version()) + Wire.varintSize(only.stamp()) + value.length;
+        int size = 1 + Long.BYTES + Wire.varintSize(only.version()) + Wire.varintSize(only.timestamp()) + value.length;
         ByteBuffer out =
-                ByteBuffer.allocate(size).put((byte) 0).putLong(only.origin().life());
+                ByteBuffer.allocate(size).put((byte) 0).putLong(only.origin().runId());
         Wire.putVarint(out, only.version());
-        Wire.putVarint(out, only.stamp());
+        Wire.putVarint(out, only.timestamp());
         return out.put(value).array();
     }
 
@@ -148,7 +148,7 @@ final class KeptCodec {
         throw new MalformedPacketException(Reason.BAD_VALUE, 0);
     }
 
-    private static Sibling written(byte[] value, Context before) {
+    private static Sibling written(byte[] value, VersionVector before) {
         int versionAt = 1 + Long.BYTES;
         int stampAt = end(value, versionAt);
         int bytesAt = end(value, stampAt);
@@ -157,7 +157,7 @@ final class KeptCodec {
             throw new MalformedPacketException(Reason.BAD_VALUE, versionAt);
         long life = 0;
         for (int i = 1; i < versionAt; i++) life = life << 8 | value[i] & 0xFF;
-        Origin by = before.size() > 0 && before.origin(0).life() == life ? before.origin(0) : Origin.writer(life);
+        Origin by = before.size() > 0 && before.origin(0).runId() == life ? before.origin(0) : Origin.writer(life);
         byte[] bytes = Arrays.copyOfRange(value, bytesAt, value.length);
         return new Sibling(by, version, number(value, stampAt, bytesAt), Value.of(bytes));
     }

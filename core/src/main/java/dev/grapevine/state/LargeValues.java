@@ -36,7 +36,7 @@ final class LargeValues implements Transfers.Owner {
         this.replica = replica;
         StateSettings settings = replica.settings;
         long chunkNanos = (long) (ContentId.CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
-        transfers = new Transfers(this, ContentId.MAX_BYTES, 5 * settings.periodNanos() + 4 * chunkNanos);
+        transfers = new Transfers(this, ContentId.MAX_BYTES, 5 * settings.intervalNanos() + 4 * chunkNanos);
     }
 
     @Override
@@ -68,7 +68,7 @@ final class LargeValues implements Transfers.Owner {
     }
 
     private void searchSoon() {
-        replica.setIfUnset(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.periodNanos());
+        replica.setIfUnset(StateReplica.Timer.SEARCH, replica.nowNanos + replica.settings.intervalNanos());
     }
 
     /** Names a further peer for each missing value, ends transfers that no entry needs, and gives up lost values. */
@@ -87,7 +87,7 @@ final class LargeValues implements Transfers.Owner {
 
     // Never while a member is unreachable: it may have the bytes on the other side of a partition.
     private boolean isLost(ContentId id, Missing value) {
-        if (replica.nowNanos - value.sinceNanos < LOST_PERIODS * replica.settings.periodNanos()) return false;
+        if (replica.nowNanos - value.sinceNanos < LOST_PERIODS * replica.settings.intervalNanos()) return false;
         if (!replica.members.isComplete()) return false;
         if (!value.without.containsAll(replica.members.others())) return false;
         for (StateKey key : waitingFor(id))
@@ -110,7 +110,7 @@ final class LargeValues implements Transfers.Owner {
         for (StateKey key : waitingFor(id)) {
             if (!key.isShared()) continue;
             long version = replica.store.giveUp(replica.shared, key);
-            replica.publish(new StateEvent.Lost(new Update(key, replica.shared, version)));
+            replica.publish(new StateEvent.ValueLost(new LocalWrite(key, replica.shared, version)));
             replica.wrote(replica.shared);
         }
     }

@@ -3,7 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.MemberSnapshot;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 final class Members {
     private final TreeMap<String, Member> byName = new TreeMap<>();
     private final Set<Origin> writers = new LinkedHashSet<>(); // of shared entries, in the members' present processes
-    private Roster roster = Roster.EMPTY;
+    private MemberSnapshot roster = MemberSnapshot.EMPTY;
     private boolean isComplete = true;
 
-    boolean isCurrent(Roster now) {
+    boolean isCurrent(MemberSnapshot now) {
         return now == roster;
     }
 
     /** @param self this node, which counts as live even while it leaves */
-    void update(Roster now, Member self) {
+    void update(MemberSnapshot now, Member self) {
         roster = now;
         byName.clear();
         for (Member member : now.members()) byName.put(member.name(), member);
-        byName.put(self.name(), self.isLive() ? self : self.as(Status.ALIVE, self.incarnation()));
+        byName.put(self.name(), self.isLive() ? self : self.withStatus(Status.ALIVE, self.incarnation()));
         writers.clear();
         isComplete = true;
         for (Member member : byName.values()) {
@@ -58,20 +58,20 @@ final class Members {
 
     /** Addresses of the live members without this node. */
     List<Address> others() {
-        return roster.others();
+        return roster.livePeers();
     }
 
     /** Whether these are facts of a member's present process, or writes to shared entries. */
     boolean include(Origin origin) {
         if (origin.shared()) return true;
         Member member = byName.get(origin.node());
-        return member != null && member.generation() == origin.life();
+        return member != null && member.generation() == origin.runId();
     }
 
     /** Whether the process behind an origin has surely ended: its node left or restarted. A failed node may return. */
     boolean isOver(Origin origin) {
         if (origin.shared()) return !writers.contains(origin);
         Member member = byName.get(origin.node());
-        return member == null || member.generation() > origin.life();
+        return member == null || member.generation() > origin.runId();
     }
 }

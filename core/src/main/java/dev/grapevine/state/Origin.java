@@ -1,6 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.core.Composed;
+import dev.grapevine.core.Recordable;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
@@ -11,7 +11,7 @@ import java.util.List;
  * disappear with it, and one for its writes to shared entries, which stay. Entries may name the second kind for years,
  * so it is only a 64-bit hash.
  */
-public final class Origin implements Comparable<Origin>, Composed {
+public final class Origin implements Comparable<Origin>, Recordable {
     /** Most bytes of a node's name in UTF-8. */
     public static final int MAX_NODE_BYTES = 128;
 
@@ -22,12 +22,12 @@ public final class Origin implements Comparable<Origin>, Composed {
     static final long MAX_VERSION = (1L << 60) - 1;
 
     private final String node;
-    private final long life;
+    private final long runId;
     private final long hash;
 
-    private Origin(String node, long life, long hash) {
+    private Origin(String node, long runId, long hash) {
         this.node = node;
-        this.life = life;
+        this.runId = runId;
         this.hash = hash;
     }
 
@@ -45,20 +45,20 @@ public final class Origin implements Comparable<Origin>, Composed {
             throw new IllegalArgumentException("generation " + generation + " is not in 0.." + MAX_GENERATION);
         hash = Hash.join(Hash.of(node), generation << 1 | (shared ? 1 : 0));
         this.node = shared ? "" : node;
-        life = shared ? hash : generation;
+        runId = shared ? hash : generation;
     }
 
-    /** The origin of writes to shared entries with that {@link #life}. */
-    public static Origin writer(long life) {
-        return new Origin("", life, life);
+    /** The origin of writes to shared entries with that {@link #runId}. */
+    public static Origin writer(long runId) {
+        return new Origin("", runId, runId);
     }
 
     /** Passes this origin in full once, and later by its number. */
     Origin pass(Fields f) {
-        return f.once(this, origin -> {
-            String name = f.text(origin.node, 0, MAX_NODE_BYTES);
-            long at = name.isEmpty() ? f.i64(origin.life) : f.varint(origin.life, 0, MAX_GENERATION);
-            if (!f.reads() || at == origin.life && name.equals(origin.node)) return origin; // share equal objects
+        return f.interned(this, origin -> {
+            String name = f.string(origin.node, 0, MAX_NODE_BYTES);
+            long at = name.isEmpty() ? f.i64(origin.runId) : f.varint(origin.runId, 0, MAX_GENERATION);
+            if (!f.isReading() || at == origin.runId && name.equals(origin.node)) return origin; // share equal objects
             return name.isEmpty() ? writer(at) : new Origin(name, at, false);
         });
     }
@@ -69,8 +69,8 @@ public final class Origin implements Comparable<Origin>, Composed {
     }
 
     /** The node's generation; for writes to shared entries, a hash of the node and its generation. */
-    public long life() {
-        return life;
+    public long runId() {
+        return runId;
     }
 
     /** Whether it numbers writes to shared entries instead of facts. */
@@ -84,20 +84,20 @@ public final class Origin implements Comparable<Origin>, Composed {
     }
 
     @Override
-    public List<Object> composition() {
-        return List.of(node, life);
+    public List<Object> components() {
+        return List.of(node, runId);
     }
 
     @Override
     public int compareTo(Origin other) {
         if (this == other) return 0;
         int order = node.compareTo(other.node);
-        return order == 0 ? Long.compare(life, other.life) : order;
+        return order == 0 ? Long.compare(runId, other.runId) : order;
     }
 
     @Override
     public boolean equals(Object other) {
-        return this == other || other instanceof Origin origin && life == origin.life && node.equals(origin.node);
+        return this == other || other instanceof Origin origin && runId == origin.runId && node.equals(origin.node);
     }
 
     @Override
@@ -108,6 +108,6 @@ public final class Origin implements Comparable<Origin>, Composed {
     /** {@code name#generation}, or up to 16 hexadecimal digits for writes to shared entries. */
     @Override
     public String toString() {
-        return shared() ? Long.toHexString(life) : node + "#" + life;
+        return shared() ? Long.toHexString(runId) : node + "#" + runId;
     }
 }

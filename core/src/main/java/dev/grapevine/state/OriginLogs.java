@@ -134,15 +134,15 @@ final class OriginLogs {
     }
 
     /** For how long each log has been at rest, in milliseconds. Its age travels with it, so that it is forgotten in time. */
-    Context ages(long nowNanos) {
+    VersionVector ages(long nowNanos) {
         Map<Origin, Long> ages = new TreeMap<>();
         for (OriginLog log : logs.values())
             if (log.isAtRest()) ages.put(log.origin, 1 + Math.max(0, nowNanos - log.restsSinceNanos) / 1_000_000);
-        return Context.of(ages);
+        return VersionVector.of(ages);
     }
 
     /** Another node's {@link #ages}. */
-    void aged(Context ages, long nowNanos) {
+    void aged(VersionVector ages, long nowNanos) {
         for (int i = 0; i < ages.size(); i++) {
             OriginLog log = logs.get(ages.origin(i));
             long sinceNanos = nowNanos - Math.min(ages.version(i), PAST_NANOS / 1_000_000) * 1_000_000;
@@ -207,12 +207,12 @@ final class OriginLogs {
      * A version vector over all logs whose {@code version} is above 0, for a peer to learn from. Leaves out most lives
      * that are over and left nothing, but not those {@code old} ones of which the peer still has values.
      */
-    Context vector(Set<Long> old, ToLongFunction<OriginLog> version) {
+    VersionVector vector(Set<Long> old, ToLongFunction<OriginLog> version) {
         Map<Origin, Long> versions = new TreeMap<>();
         for (OriginLog log : everything()) {
             boolean isNeeded = logs.containsKey(log.origin) || old.contains(log.origin.hash());
             if (isNeeded && version.applyAsLong(log) > 0) versions.put(log.origin, version.applyAsLong(log));
         }
-        return Context.of(versions);
+        return VersionVector.of(versions);
     }
 }

@@ -48,7 +48,7 @@ final class Removals {
 
     private void setTimer() {
         long oldest = Math.max(since.values().iterator().next(), completeNanos);
-        long soon = replica.nowNanos + replica.settings.periodNanos();
+        long soon = replica.nowNanos + replica.settings.intervalNanos();
         replica.timers.set(
                 StateReplica.Timer.RETIRE, since.size() > MOST ? soon : Math.max(soon, oldest + patienceNanos));
     }

@@ -48,7 +48,7 @@ final class Repairs {
         long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
 
         @Nullable
-        Context seen; // by the peer at the first request
+        VersionVector seen; // by the peer at the first request
 
         Learning(Address peer) {
             this.peer = peer;
@@ -65,7 +65,7 @@ final class Repairs {
         boolean owesAnswer;
 
         @Nullable
-        Context seen; // at the first request
+        VersionVector seen; // at the first request
 
         Teaching(long nowNanos) {
             sinceNanos = nowNanos;
@@ -91,7 +91,7 @@ final class Repairs {
         this.replica = replica;
         store = replica.store;
         StateSettings settings = replica.settings;
-        patienceNanos = 4 * settings.periodNanos() + (long) (CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
+        patienceNanos = 4 * settings.intervalNanos() + (long) (CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
         reconciler = new Reconciler(ids, patienceNanos, replica.random);
         restored();
     }
@@ -147,7 +147,7 @@ final class Repairs {
         learning = null;
         fruitless = inVain ? Math.min(fruitless + 1, MAX_BACKOFF) : 0;
         long periods = (1L << fruitless) + replica.random.nextInt(1 << fruitless);
-        notBeforeNanos = replica.nowNanos + periods * replica.settings.periodNanos();
+        notBeforeNanos = replica.nowNanos + periods * replica.settings.intervalNanos();
     }
 
     /** The differences are known. */
@@ -168,11 +168,11 @@ final class Repairs {
         session.deadlineNanos = replica.nowNanos + patienceNanos;
         // The peer may have put aside writers that only differing entries name. On request it says how far it knows
         // them.
-        Context named = Context.EMPTY;
+        VersionVector named = VersionVector.EMPTY;
         for (StateKey key : session.onlyHere)
             named = named.join(store.known(key).context());
         for (StateKey key : keys) named = named.join(store.known(key).context());
-        Context differs = named;
+        VersionVector differs = named;
         long[] old = store.logs.all().stream()
                 .filter(log -> log.origin.shared() && log.isOfUse() && (others || differs.get(log.origin) > 0))
                 .mapToLong(log -> log.origin.hash())
@@ -185,7 +185,7 @@ final class Repairs {
         if (session == null || !session.peer.equals(from) || session.exchange != entries.exchange()) return;
         session.deadlineNanos = replica.nowNanos + patienceNanos;
         isTaking = true;
-        for (Kept item : entries.items()) {
+        for (KeyedEntry item : entries.items()) {
             session.received.put(item.key(), item.entry());
             if (counts(item.key(), item.entry())) store.merge(item.key(), item.entry());
         }
@@ -212,7 +212,7 @@ final class Repairs {
             pause(true);
             return;
         }
-        Context seen = session.seen == null ? finished.seen() : session.seen;
+        VersionVector seen = session.seen == null ? finished.seen() : session.seen;
         session.seen = seen;
         session.onlyHere.addAll(keys(finished.lacking()));
         List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, seen);
@@ -221,14 +221,14 @@ final class Repairs {
     }
 
     // Keys that arrived from others meanwhile, with updates that the peer knew but may have replaced.
-    private List<StateKey> arrivedMeanwhile(Learning session, Context seen) {
+    private List<StateKey> arrivedMeanwhile(Learning session, VersionVector seen) {
         return session.changed.stream()
                 .filter(key -> !session.received.containsKey(key) && !session.onlyHere.contains(key))
                 .filter(key -> store.known(key).siblings().stream().anyMatch(each -> each.isIn(seen)))
                 .toList();
     }
 
-    private void conclude(Learning session, Context seen, Finished finished) {
+    private void conclude(Learning session, VersionVector seen, Finished finished) {
         session.received.forEach((key, theirs) -> {
             if (theirs.equals(Entry.ABSENT) ? !isOurs(key) : counts(key, theirs)) store.reset(key, theirs, seen);
         });
@@ -290,7 +290,7 @@ final class Repairs {
             Address peer = each.getKey().peer();
             int exchange = each.getKey().exchange();
             Teaching session = each.getValue();
-            Context seen = session.seen;
+            VersionVector seen = session.seen;
             while (seen != null && session.owesAnswer) {
                 if (replica.deltas.isOwing() || replica.budget.left(replica.nowNanos) <= 0) {
                     replica.serveSoon();
@@ -301,19 +301,19 @@ final class Repairs {
                     continue;
                 }
                 session.owesAnswer = false;
-                Context collected = store.logs.vector(session.old, log -> log.collected);
-                Context ages = store.logs.ages(replica.nowNanos);
+                VersionVector collected = store.logs.vector(session.old, log -> log.collected);
+                VersionVector ages = store.logs.ages(replica.nowNanos);
                 replica.send(peer, new Finished(exchange, session.given, session.lacking, seen, collected, ages), true);
             }
         }
     }
 
-    private List<Kept> part(Teaching session) {
-        List<Kept> items = new ArrayList<>();
+    private List<KeyedEntry> part(Teaching session) {
+        List<KeyedEntry> items = new ArrayList<>();
         for (int bytes = 0; bytes < PART_BYTES && !session.queue.isEmpty(); ) {
             StateKey key = session.queue.removeFirst();
             Entry entry = store.known(key);
-            items.add(new Kept(key, entry));
+            items.add(new KeyedEntry(key, entry));
             bytes += 40 + key.name().length() + 20 * entry.context().size();
             for (Sibling each : entry.siblings())
                 bytes += 20 + Math.min(Value.INLINE_BYTES, each.value().size());

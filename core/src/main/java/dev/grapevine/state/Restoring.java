@@ -31,12 +31,12 @@ final class Restoring {
     }
 
     /** @param isWhole whether the disk has lost nothing */
-    void add(List<Stored> items, boolean isWhole) {
+    void add(List<StorageRecord> items, boolean isWhole) {
         whole &= isWhole;
         items.forEach(this::add);
     }
 
-    private void add(Stored item) {
+    private void add(StorageRecord item) {
         byte[] value = item.value();
         try {
             if (value != null) add(item.key(), value);
@@ -52,7 +52,7 @@ final class Restoring {
                 isFilled &= last.known().isWhole();
                 entries.add(last);
             }
-            case KeptCodec.FACT -> facts.add(Map.entry(StateKey.fact(self, KeptCodec.fact(key)), Value.of(value)));
+            case KeptCodec.FACT -> facts.add(Map.entry(StateKey.nodeState(self, KeptCodec.fact(key)), Value.of(value)));
             case KeptCodec.CONTENT -> contents.put(KeptCodec.content(key), value);
             case KeptCodec.PROGRESS -> progress.put(KeptCodec.origin(key), KeptCodec.progress(value));
             default -> whole = false;
@@ -85,17 +85,17 @@ final class Restoring {
         return new Snapshot(entries, vector(0), vector(1));
     }
 
-    private Context vector(int index) {
+    private VersionVector vector(int index) {
         Map<Origin, Long> versions = new TreeMap<>();
         if (whole) progress.forEach((origin, all) -> versions.put(origin, all[index]));
         versions.values().removeIf(version -> version == 0);
-        return Context.of(versions);
+        return VersionVector.of(versions);
     }
 
     /** Fills an empty store. This node's own facts get new versions of {@code own}. */
     void fill(StateStore store, Origin own) {
         for (Origin each : origins()) store.logs.of(each); // the oldest first
         snapshot().fill(store);
-        new Snapshot(store.numberAnew(own, facts), Context.EMPTY, Context.EMPTY).fill(store);
+        new Snapshot(store.numberAnew(own, facts), VersionVector.EMPTY, VersionVector.EMPTY).fill(store);
     }
 }

@@ -45,7 +45,7 @@ final class Scuttlebutt {
 
     /** Begins an exchange. */
     void begin(Address to) {
-        long sinceNanos = replica.nowNanos - 4 * replica.settings.periodNanos();
+        long sinceNanos = replica.nowNanos - 4 * replica.settings.intervalNanos();
         List<OriginLog> recent = new ArrayList<>();
         for (OriginLog log : logs.all()) if (log.isOfUse() && log.changedNanos >= sinceNanos) recent.add(log);
         recent.sort(Comparator.comparingLong(log -> -log.changedNanos));
@@ -134,7 +134,7 @@ final class Scuttlebutt {
         // Digests must not use up the bytes for updates. When bytes are short, send few, of other origins each time.
         if (replica.deltas.isShort()) {
             if (replica.nowNanos < listedUntilNanos) return;
-            listedUntilNanos = replica.nowNanos + replica.settings.periodNanos();
+            listedUntilNanos = replica.nowNanos + replica.settings.intervalNanos();
             long marks = replica.deltas.quantum() / 4 / MARK_BYTES;
             long most = Math.max(1, marks * mine.length / Math.max(1, logs.inUse()));
             while (listed.size() > most) listed.remove(replica.random.nextInt(listed.size()));
@@ -229,7 +229,7 @@ final class Scuttlebutt {
         Long untilNanos = requestedUntilNanos.get(origin);
         if (untilNanos != null && replica.nowNanos < untilNanos) return false;
         if (requestedUntilNanos.size() > MAX_REMEMBERED) requestedUntilNanos.clear();
-        requestedUntilNanos.put(origin, replica.nowNanos + 2 * replica.settings.periodNanos());
+        requestedUntilNanos.put(origin, replica.nowNanos + 2 * replica.settings.intervalNanos());
         return true;
     }
 

@@ -35,7 +35,7 @@ public record Segment(Origin origin, long from, long to, long need, long forgott
             if (step == 0) return null;
             StateKey passed = key.pass(f, writer.node());
             Entry state = state(f, passed, writer, before + step);
-            return f.reads() ? new Item(before + step, passed, state) : this;
+            return f.isReading() ? new Item(before + step, passed, state) : this;
         }
 
         /** The first number is one above that of origins in the past; 1 if the entry is missing; 0 for a short form. */
@@ -49,10 +49,10 @@ public record Segment(Origin origin, long from, long to, long need, long forgott
                 Value value = (isShort ? state.siblings().getFirst() : Sibling.EXAMPLE)
                         .value()
                         .pass(f);
-                return f.reads() ? Entry.of(new Sibling(writer, at, 0, value)) : state;
+                return f.isReading() ? Entry.of(new Sibling(writer, at, 0, value)) : state;
             }
             Entry read = state.pass(f, passed, state.context().pass(f, kind - 1));
-            f.check(!f.reads() || read.context().covers(writer, at));
+            f.check(!f.isReading() || read.context().covers(writer, at));
             return read;
         }
     }

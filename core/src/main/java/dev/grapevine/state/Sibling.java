@@ -10,27 +10,27 @@ import java.util.Arrays;
  *
  * @param origin the origin that wrote it
  * @param version the origin's number for the write, {@code >= 1}
- * @param stamp hybrid logical clock of the write  (milliseconds in the upper 48 bits), 0 if none is kept
+ * @param timestamp hybrid logical clock of the write  (milliseconds in the upper 48 bits), 0 if none is kept
  * @param value the written value
  */
-public record Sibling(Origin origin, long version, long stamp, Value value) implements Comparable<Sibling> {
+public record Sibling(Origin origin, long version, long timestamp, Value value) implements Comparable<Sibling> {
     static final Sibling EXAMPLE = new Sibling(Origin.writer(0), 1, 0, Value.REMOVED);
 
     /** @param past of the entry {@code key} */
-    Sibling pass(Fields f, StateKey key, Context past) {
+    Sibling pass(Fields f, StateKey key, VersionVector past) {
         Origin by = origin.pass(f);
         long number = f.varint(version, 1, Origin.MAX_VERSION);
-        int kind = f.u8(value.isRemoval() ? 2 : stamp == 0 ? 0 : 1, 0, 2);
-        long time = kind == 0 ? 0 : f.i64(stamp);
+        int kind = f.u8(value.isRemoval() ? 2 : timestamp == 0 ? 0 : 1, 0, 2);
+        long time = kind == 0 ? 0 : f.i64(timestamp);
         Value passed = kind == 2 ? Value.REMOVED : value.pass(f);
-        if (!f.reads()) return this;
+        if (!f.isReading()) return this;
         // A removal is a value only in last-writer-wins maps.
-        f.check(time >= 0 && (kind < 2 || Spaces.isLatest(key)) && past.covers(by, number));
+        f.check(time >= 0 && (kind < 2 || Namespaces.isLww(key)) && past.covers(by, number));
         return new Sibling(by, number, time, passed);
     }
 
     /** Whether that past includes this write. */
-    boolean isIn(Context past) {
+    boolean isIn(VersionVector past) {
         return past.covers(origin, version);
     }
 
@@ -51,7 +51,7 @@ public record Sibling(Origin origin, long version, long stamp, Value value) impl
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Sibling sibling && sameDot(sibling) && stamp == sibling.stamp;
+        return other instanceof Sibling sibling && sameDot(sibling) && timestamp == sibling.timestamp;
     }
 
     @Override

@@ -13,7 +13,7 @@ import java.util.Map;
  * @param completed how far each origin was complete
  * @param collected how far removals were forgotten
  */
-record Snapshot(List<Saved> items, Context completed, Context collected) {
+record Snapshot(List<Saved> items, VersionVector completed, VersionVector collected) {
     /**
      * One key.
      *
@@ -46,7 +46,7 @@ record Snapshot(List<Saved> items, Context completed, Context collected) {
     private static Map.Entry<StateKey, Entry> addSmall(StateStore store, StateKey key, Entry entry) {
         Map.Entry<StateKey, Entry> item = Map.entry(key, entry);
         store.contents.replaced(key, Entry.ABSENT, entry);
-        Context past = entry.context();
+        VersionVector past = entry.context();
         for (int i = 0; i < past.size(); i++) store.logs.of(past.origin(i)).add(item, past.version(i));
         store.garbage.changed(key, entry);
         if (!entry.hasValue()) store.watcher.replaced(key, Entry.ABSENT, entry);

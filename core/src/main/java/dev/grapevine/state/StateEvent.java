@@ -18,26 +18,26 @@ public sealed interface StateEvent extends Event {
     /**
      * The facts of a node's earlier process are gone, since the node left or restarted; {@code keys} still had a value.
      */
-    record FactsDied(String node, long generation, int keys) implements StateEvent {}
+    record NodeStateExpired(String node, long generation, int keys) implements StateEvent {}
 
     /**
      * Changes to store on disk: shared entries and this node's own facts. Published only if there is a disk ({@link
-     * StateReplica#keep}), and before the answer to the write that caused it. The disk must store each event completely
+     * StateReplica#enablePersistence}), and before the answer to the write that caused it. The disk must store each event completely
      * or not at all, and in order. Then {@link StateCommand.Restore} accepts whatever is left after a crash.
      */
-    record Keep(List<Stored> items) implements StateEvent {}
+    record Persist(List<StorageRecord> items) implements StateEvent {}
 
     /**
      * A large value is lost: its author's process has ended, and no member has the bytes although all are live. This
      * node removes the value for everybody.
      *
-     * @param removal this node's update
+     * @param delete this node's update
      */
-    record Lost(Update removal) implements StateEvent {}
+    record ValueLost(LocalWrite delete) implements StateEvent {}
 
     /** How many members have this node's writes; see {@link Convergence}. */
-    record Converging(Convergence convergence) implements StateEvent {}
+    record ConvergenceChanged(Convergence convergence) implements StateEvent {}
 
     /** This node ignores a peer's updates because it has reached its limit. */
-    record Overfull(long bytes, long limit) implements StateEvent {}
+    record CapacityExceeded(long bytes, long limit) implements StateEvent {}
 }

@@ -15,13 +15,13 @@ public sealed interface StateMessage extends Encodable {
     @SuppressWarnings("ArrayRecordComponent") // made once, never compared
     record Encoded(byte[] bytes) implements StateMessage {
         static Encoded of(StateMessage message) {
-            Fields out = Fields.growing();
-            message.pass(out);
-            return new Encoded(out.done());
+            Fields out = Fields.growingWriter();
+            message.visitFields(out);
+            return new Encoded(out.toByteArray());
         }
 
         @Override
-        public Encoded pass(Fields f) {
+        public Encoded visitFields(Fields f) {
             f.raw(bytes, bytes.length);
             return this;
         }
@@ -107,7 +107,7 @@ public sealed interface StateMessage extends Encodable {
     record Fetch(int exchange, boolean others, long[] ids, List<StateKey> keys, long[] old) implements StateMessage {}
 
     /** The present state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
-    record Entries(int exchange, List<Kept> items) implements StateMessage {}
+    record Entries(int exchange, List<KeyedEntry> items) implements StateMessage {}
 
     /**
      * All requested entries were sent.
@@ -118,7 +118,8 @@ public sealed interface StateMessage extends Encodable {
      * @param collected up to where it has forgotten removals
      * @param ages of the origins that are over and left nothing, milliseconds
      */
-    record Finished(int exchange, int given, long[] lacking, Context seen, Context collected, Context ages)
+    record Finished(
+            int exchange, int given, long[] lacking, VersionVector seen, VersionVector collected, VersionVector ages)
             implements StateMessage {}
 
     /** Moves the bytes of a large value. */
@@ -142,13 +143,13 @@ public sealed interface StateMessage extends Encodable {
                 new Comparison(new ReconcileMessage.Want(0, 0, 0)),
                 new Fetch(0, false, new long[0], List.of(), new long[0]),
                 new Entries(0, List.of()),
-                new Finished(0, 0, new long[0], Context.EMPTY, Context.EMPTY, Context.EMPTY),
+                new Finished(0, 0, new long[0], VersionVector.EMPTY, VersionVector.EMPTY, VersionVector.EMPTY),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)));
     }
 
     @Override
-    default StateMessage pass(Fields f) {
-        return switch (f.kind(this, Examples.ALL)) {
+    default StateMessage visitFields(Fields f) {
+        return switch (f.typeTag(this, Examples.ALL)) {
             case Summary(int[] hashes, int content, long allowed, long wanted, List<Mark> recent) -> {
                 int[] all = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
                 f.check(Integer.bitCount(all.length) == 1);
@@ -165,7 +166,7 @@ public sealed interface StateMessage extends Encodable {
             case Request(List<Mark> marks) -> new Request(marks(marks, f));
             case Delta(List<Segment> segments, boolean more, int relayedBytes) -> {
                 boolean toAll = f.flag(relayedBytes > 0);
-                List<Segment> all = f.open(segments, Segment.EXAMPLE, each -> each.pass(f));
+                List<Segment> all = f.terminatedList(segments, Segment.EXAMPLE, each -> each.pass(f));
                 yield new Delta(all, f.flag(more), toAll ? f.sizeBytes() : 0);
             }
             case Watch(long id, long view, List<Mark> cut, byte[] bits, boolean reply, int next) ->
@@ -176,7 +177,7 @@ public sealed interface StateMessage extends Encodable {
                         f.bytes(bits, MAX_VIEW / 8),
                         f.flag(reply),
                         f.varint(next, 0, MAX_VIEW));
-            case Comparison(ReconcileMessage about) -> new Comparison(about.pass(f));
+            case Comparison(ReconcileMessage about) -> new Comparison(about.visitFields(f));
             case Fetch(int exchange, boolean others, long[] ids, List<StateKey> keys, long[] old) ->
                 new Fetch(
                         f.u8(exchange),
@@ -184,14 +185,20 @@ public sealed interface StateMessage extends Encodable {
                         f.ids(ids, Integer.MAX_VALUE),
                         f.list(keys, Integer.MAX_VALUE, 3, StateKey.EXAMPLE, StateKey::pass),
                         f.longs(old, Integer.MAX_VALUE));
-            case Entries(int exchange, List<Kept> items) -> {
-                Kept example = new Kept(StateKey.EXAMPLE, Entry.ABSENT);
+            case Entries(int exchange, List<KeyedEntry> items) -> {
+                KeyedEntry example = new KeyedEntry(StateKey.EXAMPLE, Entry.ABSENT);
                 yield new Entries(f.u8(exchange), f.list(items, Integer.MAX_VALUE, 5, example, (item, same) -> {
                     StateKey key = item.key().pass(f);
-                    return new Kept(key, item.entry().pass(f, key));
+                    return new KeyedEntry(key, item.entry().pass(f, key));
                 }));
             }
-            case Finished(int exchange, int given, long[] lacking, Context seen, Context collected, Context ages) ->
+            case Finished(
+                    int exchange,
+                    int given,
+                    long[] lacking,
+                    VersionVector seen,
+                    VersionVector collected,
+                    VersionVector ages) ->
                 new Finished(
                         f.u8(exchange),
                         f.varint(given, 0, Integer.MAX_VALUE),
@@ -199,7 +206,7 @@ public sealed interface StateMessage extends Encodable {
                         seen.pass(f),
                         collected.pass(f),
                         ages.pass(f));
-            case Transfer(TransferMessage about) -> new Transfer(about.pass(f));
+            case Transfer(TransferMessage about) -> new Transfer(about.visitFields(f));
             case Encoded encoded -> throw new IllegalArgumentException("this message is encoded already");
         };
     }
@@ -218,8 +225,8 @@ public sealed interface StateMessage extends Encodable {
      * @throws MalformedPacketException if these bytes are no message, or exceed a limit
      */
     static StateMessage decode(ByteBuffer from) {
-        Fields f = Fields.from(from);
-        StateMessage message = Examples.ALL.getFirst().pass(f);
+        Fields f = Fields.reader(from);
+        StateMessage message = Examples.ALL.getFirst().visitFields(f);
         f.check(!from.hasRemaining());
         return message;
     }

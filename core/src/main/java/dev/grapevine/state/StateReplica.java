@@ -5,10 +5,10 @@ import dev.grapevine.core.Convergence;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.protocol.Mark;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.state.Snapshot.Saved;
 import dev.grapevine.state.StateMessage.Comparison;
 import dev.grapevine.state.StateMessage.Delta;
@@ -107,8 +107,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         this.random = random;
         facts = new Origin(name, generation, false);
         shared = new Origin(name, generation, true);
-        budget = new ByteBudget(settings.bytesPerSecond(), settings.periodNanos());
-        flow = new FlowControl(settings.updatesPerSecond(), settings.periodNanos());
+        budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
+        flow = new FlowControl(settings.updatesPerSecond(), settings.intervalNanos());
         scuttlebutt = new Scuttlebutt(this);
         deltas = new Deltas(this);
         watches = new Watches(this);
@@ -121,16 +121,16 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         store.watcher = this::replaced;
     }
 
-    /** Publishes {@link StateEvent.Keep} events from now on. */
-    public void keep() {
+    /** Publishes {@link StateEvent.Persist} events from now on. */
+    public void enablePersistence() {
         keeping = new Keeping(store, facts.node());
     }
 
     /**
-     * The items of all {@link StateEvent.Keep} events so far, without those that later ones replaced. Other threads may
+     * The items of all {@link StateEvent.Persist} events so far, without those that later ones replaced. Other threads may
      * call the suppliers.
      */
-    public List<Supplier<Stored>> kept() {
+    public List<Supplier<StorageRecord>> persistentRecords() {
         return keeping == null ? List.of() : keeping.all();
     }
 
@@ -144,12 +144,13 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** Looks at the members first, then handles the input and what is due, and publishes all changes at the end. */
     @Override
-    public void handle(Input<StateMessage, StateCommand> input, Moment moment, List<Effect<StateMessage>> effects) {
+    public void handle(
+            Input<StateMessage, StateCommand> input, ProtocolContext moment, List<Effect<StateMessage>> effects) {
         this.effects = effects;
         nowNanos = moment.nowNanos();
-        datagramBytes = moment.datagramBytes();
+        datagramBytes = moment.maxDatagramBytes();
         clock.wallClock(moment.epochMillis());
-        isSeeking = moment.isSeeking();
+        isSeeking = moment.isJoining();
         int first = effects.size();
         flow.passed(nowNanos, deltas.hasSpareBytes());
         look(input, moment);
@@ -158,14 +159,14 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
                 received(from, message);
                 values.fetch(from);
             }
-            case Input.Commanded(long id, StateCommand command) -> {
+            case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
                     commanded(id, command);
                 } catch (IllegalArgumentException e) {
-                    effects.add(new Effect.Refuse<>(id, String.valueOf(e.getMessage())));
+                    effects.add(new Effect.Reject<>(id, String.valueOf(e.getMessage())));
                 }
             }
-            case Input.Differs(Address peer) -> scuttlebutt.begin(peer);
+            case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
             default -> {} // updates that got lost on a broken stream are requested again
         }
         tick();
@@ -180,12 +181,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private void commanded(long id, StateCommand command) {
         switch (command) {
             case StateCommand.Write write -> writes.submit(id, write);
-            case StateCommand.Count count -> writes.submit(id, count);
-            case StateCommand.Await(StateKey key, long life, long version, int wanted) -> {
+            case StateCommand.Increment count -> writes.submit(id, count);
+            case StateCommand.AwaitReplication(StateKey key, long life, long version, int wanted) -> {
                 Origin origin = key.isShared() ? Origin.writer(life) : new Origin(facts.node(), life, false);
-                watches.await(id, new Update(key, origin, version), wanted);
+                watches.await(id, new LocalWrite(key, origin, version), wanted);
             }
-            case StateCommand.Follow() -> {
+            case StateCommand.TrackConvergence() -> {
                 watches.follow();
                 answer(id, true);
             }
@@ -218,7 +219,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             throw new IllegalArgumentException("stored state must return before this node has any other");
         Restoring all = restoring == null ? new Restoring(facts.node()) : restoring;
         restoring = piece.more() ? all : null;
-        all.add(piece.items(), piece.whole());
+        all.add(piece.items(), piece.intact());
         if (piece.more()) return;
         // The disk has all of it already, and the ids for comparisons are made later.
         store.watcher = (key, before, after) -> removals.replaced(key, after);
@@ -227,7 +228,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         repairs.restored();
         if (keeping != null) keeping.restored(all);
         store.logs.rest(nowNanos, 0); // a process may not live long enough to do that later
-        watches.forget(Context.EMPTY);
+        watches.forget(VersionVector.EMPTY);
         if (digest() != 0) advanced();
     }
 
@@ -244,7 +245,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             switch (due) {
                 case EXCHANGE -> {
                     exchange();
-                    if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.periodNanos());
+                    if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.intervalNanos());
                 }
                 case HEARTBEAT -> {
                     store.logs.rest(nowNanos);
@@ -282,9 +283,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         int rounds = toAll
                 ? REPAIR_ROUNDS
                 : 36 - Integer.numberOfLeadingZeros(members.others().size() + 1);
-        exchangeUntilNanos = Math.max(exchangeUntilNanos, nowNanos + rounds * settings.periodNanos());
+        exchangeUntilNanos = Math.max(exchangeUntilNanos, nowNanos + rounds * settings.intervalNanos());
         if (!timers.isSet(Timer.EXCHANGE))
-            timers.set(Timer.EXCHANGE, nowNanos + 1 + random.nextLong(settings.periodNanos()) / 2);
+            timers.set(Timer.EXCHANGE, nowNanos + 1 + random.nextLong(settings.intervalNanos()) / 2);
     }
 
     // Starts a comparison if the rest of an incomplete delta does not arrive, for example because its sender is gone.
@@ -317,31 +318,32 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     // A node without any state needs no members to handle what others without state send. So N idle nodes need not keep
     // N lists of N members.
-    private void look(Input<StateMessage, StateCommand> input, Moment moment) {
+    private void look(Input<StateMessage, StateCommand> input, ProtocolContext moment) {
         if (!started) {
             started = true;
             timers.set(Timer.HEARTBEAT, nowNanos + random.nextLong(settings.heartbeatNanos()) + 1);
-            members(Roster.EMPTY, moment.self());
+            members(MemberSnapshot.EMPTY, moment.self());
         }
         boolean exactly = switch (input) {
             // With an old list, the wait could end with too few.
-            case Input.Commanded(long id, StateCommand command) -> command instanceof StateCommand.Await;
-            case Input.Changed(MembershipEvent change) -> change instanceof MembershipEvent.SelfChanged;
+            case Input.CommandReceived(long id, StateCommand command) ->
+                command instanceof StateCommand.AwaitReplication;
+            case Input.MembershipChanged(MembershipEvent change) -> change instanceof MembershipEvent.SelfChanged;
             default -> false;
         };
         boolean isAboutNobody = switch (input) {
             case Input.Received(Address from, StateMessage message) ->
                 message instanceof Summary summary && Arrays.equals(summary.hashes(), new int[1]);
-            case Input.Commanded<StateMessage, StateCommand> command -> false;
+            case Input.CommandReceived<StateMessage, StateCommand> command -> false;
             default -> !exactly;
         };
         if (digest() == 0 && isAboutNobody) return;
-        Roster now = exactly ? moment.rosterNow() : moment.roster();
+        MemberSnapshot now = exactly ? moment.freshSnapshot() : moment.snapshot();
         if (!members.isCurrent(now)) members(now, moment.self());
     }
 
-    private void members(Roster now, Member self) {
-        if (self.generation() > facts.life()) live(self.generation());
+    private void members(MemberSnapshot now, Member self) {
+        if (self.generation() > facts.runId()) live(self.generation());
         members.update(now, self);
         scuttlebutt.membersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
@@ -352,7 +354,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         store.garbage.judge(members);
         removals.membersChanged();
         watches.members(members.all());
-        watches.forget(Context.EMPTY);
+        watches.forget(VersionVector.EMPTY);
     }
 
     /**
@@ -362,7 +364,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     private void live(long generation) {
         Origin before = facts;
         List<Map.Entry<StateKey, Value>> own = new ArrayList<>();
-        Spaces.factsOf(store, before.node()).forEach((key, entry) -> {
+        Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
             if (entry.hasValue()) own.add(Map.entry(key, entry.latest().value()));
         });
         store.keepVisible(before);
@@ -374,7 +376,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
             store.replace(each.key(), store.known(each.key()), each.known());
         watches.renamed(before);
         if (!own.isEmpty()) wrote(facts);
-        if (store.seen(shared) > 0) wrote(shared);
+        if (store.visibleVersion(shared) > 0) wrote(shared);
     }
 
     /**
@@ -387,11 +389,11 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         OriginLog log = store.logs.get(own);
         if (version <= (log == null ? 0 : log.clock)) return false;
         if (nowNanos - outrunNanos < restNanos) return true;
-        boolean again = nowNanos - outrunNanos < 8 * Math.max(restNanos, settings.periodNanos());
-        restNanos = again ? Math.min(MAX_REST_NANOS, 2 * restNanos + settings.periodNanos()) : 0;
+        boolean again = nowNanos - outrunNanos < 8 * Math.max(restNanos, settings.intervalNanos());
+        restNanos = again ? Math.min(MAX_REST_NANOS, 2 * restNanos + settings.intervalNanos()) : 0;
         outrunNanos = nowNanos;
         if (version > MAX_OUTRUN) {
-            effects.add(new Effect.Renew<>()); // too few numbers are left above
+            effects.add(new Effect.NewGeneration<>()); // too few numbers are left above
         } else {
             store.renumber(own, version);
             wrote(own);
@@ -427,7 +429,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     /** Sends a small message to all members. */
     void sendToAll(Encoded message) {
         spent(message.sizeBytes());
-        effects.add(new Effect.SendToAll<>(message));
+        effects.add(new Effect.Broadcast<>(message));
     }
 
     void publish(StateEvent event) {
@@ -435,7 +437,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     void answer(long id, Object result) {
-        effects.add(new Effect.Answer<>(id, result));
+        effects.add(new Effect.Complete<>(id, result));
     }
 
     /** This node made an update. */
@@ -465,15 +467,15 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     @Override
-    public List<Mark> marks() {
-        List<Mark> marks = new ArrayList<>();
+    public List<SequenceRange> syncRanges() {
+        List<SequenceRange> marks = new ArrayList<>();
         for (OriginLog log : store.logs.all())
-            if (log.seen() > 0) marks.add(new Mark(log.origin.hash(), 0, log.seen()));
+            if (log.seen() > 0) marks.add(new SequenceRange(log.origin.hash(), 0, log.seen()));
         return marks;
     }
 
     @Override
-    public boolean has(Mark mark) {
+    public boolean contains(SequenceRange mark) {
         OriginLog log = store.logs.get(mark.source());
         return log != null && log.seen() >= mark.last();
     }
@@ -495,7 +497,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     /** The origin of this node's facts. */
-    public Origin factsOrigin() {
+    public Origin nodeStateOrigin() {
         return facts;
     }
 

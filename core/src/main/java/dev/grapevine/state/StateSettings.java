@@ -3,7 +3,7 @@ package dev.grapevine.state;
 /**
  * Times and budgets of replicated state.
  *
- * @param periodNanos between exchanges while there is news, {@code > 0}
+ * @param intervalNanos between exchanges while there is news, {@code > 0}
  * @param heartbeatNanos between exchanges while there is no news, {@code >= periodNanos}
  * @param bytesPerSecond most bytes sent on average, {@code >= 1024}
  * @param maxEntries most keys with a value; further writes are refused
@@ -11,15 +11,15 @@ package dev.grapevine.state;
  * @param updatesPerSecond highest rate of writes, {@code > 0}; flow control may lower it
  */
 public record StateSettings(
-        long periodNanos,
+        long intervalNanos,
         long heartbeatNanos,
         long bytesPerSecond,
         int maxEntries,
         long maxBytes,
         double updatesPerSecond) {
     public StateSettings {
-        if (periodNanos <= 0
-                || heartbeatNanos < periodNanos
+        if (intervalNanos <= 0
+                || heartbeatNanos < intervalNanos
                 || bytesPerSecond < 1024
                 || maxEntries < 1
                 || maxBytes < 1
@@ -28,12 +28,12 @@ public record StateSettings(
     }
 
     /** Settings with a million keys of 256 MiB and 10,000 updates a second. */
-    public StateSettings(long periodNanos, long heartbeatNanos, long bytesPerSecond) {
-        this(periodNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20, 10_000);
+    public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {
+        this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20, 10_000);
     }
 
     /** Between attempts to forget removals that everybody has seen. */
     long collectNanos() {
-        return Math.max(2_000_000_000L, 10 * periodNanos);
+        return Math.max(2_000_000_000L, 10 * intervalNanos);
     }
 }

@@ -90,13 +90,13 @@ public final class StateStore {
     }
 
     /** Up to this version, every update of {@code origin} is visible or was replaced. */
-    public long seen(Origin origin) {
+    public long visibleVersion(Origin origin) {
         OriginLog log = logs.get(origin);
         return log == null ? 0 : log.seen();
     }
 
-    boolean hasSeen(Context past) {
-        return past.isIn((origin, version) -> seen(origin) >= version);
+    boolean hasSeen(VersionVector past) {
+        return past.isIn((origin, version) -> visibleVersion(origin) >= version);
     }
 
     /** The known origins, in the order in which they became known. */
@@ -120,8 +120,8 @@ public final class StateStore {
     // ---- writing, always as an origin of this node ----
 
     /** Writes a value. Returns the version. */
-    long put(Origin own, StateKey key, @Nullable Context seen, Value value, long stamp) {
-        Context past = seen == null ? shown.get(key).context() : seen;
+    long put(Origin own, StateKey key, @Nullable VersionVector seen, Value value, long stamp) {
+        VersionVector past = seen == null ? shown.get(key).context() : seen;
         Sibling sibling = new Sibling(own, next(own), stamp, value);
         return write(own, key, entry -> entry.written(past, sibling));
     }
@@ -146,10 +146,10 @@ public final class StateStore {
     }
 
     /** Removes a value. Returns the version, 0 if there was nothing to remove. */
-    long remove(Origin own, StateKey key, @Nullable Context seen) {
+    long remove(Origin own, StateKey key, @Nullable VersionVector seen) {
         Entry visible = shown.get(key);
         if (visible.isTombstone()) return 0;
-        Context past = seen == null ? visible.context() : seen;
+        VersionVector past = seen == null ? visible.context() : seen;
         long version = next(own);
         return write(own, key, entry -> entry.removed(past, own, version));
     }
@@ -275,7 +275,7 @@ public final class StateStore {
         contents.replaced(key, before, after);
         boolean isWhole = after.isWhole();
         shown.isPresent(key);
-        Context now = after.context();
+        VersionVector now = after.context();
         for (int i = 0; i < now.size(); i++) {
             long old = before.context().get(now.origin(i));
             if (old == now.version(i)) continue;
@@ -313,7 +313,7 @@ public final class StateStore {
 
     /** Forgets the part of a key's past that {@code after} lacks; everything for {@link Entry#ABSENT}. */
     void forget(StateKey key, Entry before, Entry after) {
-        Context past = before.context();
+        VersionVector past = before.context();
         for (int i = 0; i < past.size(); i++) {
             OriginLog log = logs.get(past.origin(i));
             if (log == null) continue;
@@ -351,7 +351,7 @@ public final class StateStore {
      * Merges one entry of a store that had completed {@code cut}. A value here that {@code cut} covers and that store
      * lacks was replaced there. A value outside {@code cut} is news to that store and stays.
      */
-    void reset(StateKey key, Entry theirs, Context cut) {
+    void reset(StateKey key, Entry theirs, VersionVector cut) {
         Entry before = known(key);
         Entry after = before.without(theirs, cut).merge(theirs, this::completed);
         if (theirs.equals(Entry.ABSENT)
@@ -371,7 +371,7 @@ public final class StateStore {
      * All differing entries went through {@link #reset}. This store has now completed and forgotten what the other
      * store had.
      */
-    void resetDone(Context completed, Context collected) {
+    void resetDone(VersionVector completed, VersionVector collected) {
         for (int i = 0; i < completed.size(); i++) {
             OriginLog log = logs.of(completed.origin(i));
             for (StateKey key : pending.keySet()) log.hold(key); // they may show values that are gone by now

@@ -1,6 +1,6 @@
 package dev.grapevine.state;
 
-import dev.grapevine.core.Composed;
+import dev.grapevine.core.Recordable;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.wire.Fields;
@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of one value. The update of a large value carries only its id; the bytes follow in chunks. */
-public final class Value implements Composed {
+public final class Value implements Recordable {
     /** Largest value, bytes. */
     public static final int MAX_BYTES = 16 << 20;
 
@@ -80,7 +80,7 @@ public final class Value implements Composed {
     }
 
     @Override
-    public List<@Nullable Object> composition() {
+    public List<@Nullable Object> components() {
         return Arrays.asList(id, isPresent(), bytes());
     }
 
@@ -89,10 +89,10 @@ public final class Value implements Composed {
         int size = f.varint(size(), 0, MAX_BYTES);
         if (size > INLINE_BYTES) {
             ContentId passed = (id == null ? ContentId.NONE : id).pass(f, size);
-            return f.reads() ? absent(passed) : this;
+            return f.isReading() ? absent(passed) : this;
         }
         byte[] passed = f.raw(bytes(), size);
-        return f.reads() ? of(passed) : this;
+        return f.isReading() ? of(passed) : this;
     }
 
     boolean isRemoval() {

@@ -52,7 +52,7 @@ final class Watches {
     private static final class Watch {
         final long id;
         final List<Mark> cut;
-        final Context own; // the cut by origin, if this node asks; else empty
+        final VersionVector own; // the cut by origin, if this node asks; else empty
         final long sinceNanos;
         BitSet bits = new BitSet();
         int fruitless;
@@ -63,7 +63,7 @@ final class Watches {
         @Nullable
         Address asker; // wants an answer once all of them have the cut
 
-        Watch(long id, List<Mark> cut, Context own, long nowNanos) {
+        Watch(long id, List<Mark> cut, VersionVector own, long nowNanos) {
             this.id = id;
             this.cut = cut;
             this.own = own;
@@ -79,10 +79,10 @@ final class Watches {
     private static final class Wait {
         final long id;
         final int members;
-        Update update;
+        LocalWrite update;
         boolean viewChanged;
 
-        Wait(long id, Update update, int members) {
+        Wait(long id, LocalWrite update, int members) {
             this.id = id;
             this.update = update;
             this.members = members;
@@ -113,20 +113,20 @@ final class Watches {
     }
 
     /** If the awaited fact was written again, its new version. */
-    private Update present(Update update) {
+    private LocalWrite present(LocalWrite update) {
         Origin origin = update.origin();
-        boolean again = origin.node().equals(replica.facts.node()) && origin.life() < replica.facts.life();
-        return again ? new Update(update.key(), replica.facts, store.seen(replica.facts)) : update;
+        boolean again = origin.node().equals(replica.facts.node()) && origin.runId() < replica.facts.runId();
+        return again ? new LocalWrite(update.key(), replica.facts, store.visibleVersion(replica.facts)) : update;
     }
 
     // ---- new watches ----
 
-    /** Waits until so many members have an update of this node; see {@link StateCommand.Await}. */
-    void await(long id, Update awaited, int members) {
-        Update update = present(awaited);
+    /** Waits until so many members have an update of this node; see {@link StateCommand.AwaitReplication}. */
+    void await(long id, LocalWrite awaited, int members) {
+        LocalWrite update = present(awaited);
         if (!origins.contains(update.origin()))
             throw new IllegalArgumentException("only the node that made the update can wait for it");
-        if (update.version() > store.seen(update.origin()))
+        if (update.version() > store.visibleVersion(update.origin()))
             throw new IllegalArgumentException("there is no such update");
         if (members > view.size())
             throw new IllegalArgumentException("the view has " + view.size() + " members, fewer than " + members);
@@ -156,25 +156,25 @@ final class Watches {
         // Combine writes of the same moment: only the age of the oldest matters.
         if (last != null
                 && last.origin().equals(origin)
-                && sinceNanos - last.nanos() < replica.settings.periodNanos()) {
+                && sinceNanos - last.nanos() < replica.settings.intervalNanos()) {
             unseen.pollLast();
             sinceNanos = last.nanos();
         }
-        unseen.addLast(new Unseen(origin, store.seen(origin), sinceNanos));
+        unseen.addLast(new Unseen(origin, store.visibleVersion(origin), sinceNanos));
         if (unseen.size() > MAX_UNSEEN) unseen.pollFirst();
         advanced();
         if (isFollowing()) soon();
     }
 
     private void soon() {
-        replica.setIfUnset(StateReplica.Timer.GOSSIP, replica.nowNanos + replica.settings.periodNanos() / 4 + 1);
+        replica.setIfUnset(StateReplica.Timer.GOSSIP, replica.nowNanos + replica.settings.intervalNanos() / 4 + 1);
     }
 
     /** Starts watches for awaited updates that have none. */
     private void begin() {
         boolean following = isFollowing() && !unseen.isEmpty();
         if (waits.isEmpty() && !following) return;
-        Context watched = Context.EMPTY;
+        VersionVector watched = VersionVector.EMPTY;
         int own = 0;
         for (Watch each : watches.values()) {
             if (!each.isOwn() || each == collecting) continue;
@@ -188,11 +188,11 @@ final class Watches {
                 if (each.update.origin().equals(origin)) wanted = Math.max(wanted, each.update.version());
             if (following && own == 0)
                 for (Unseen each : unseen) if (each.origin().equals(origin)) wanted = Math.max(wanted, each.version());
-            if (wanted > watched.get(origin)) add(Context.of(origin, wanted));
+            if (wanted > watched.get(origin)) add(VersionVector.of(origin, wanted));
         }
     }
 
-    private Watch add(Context cut) {
+    private Watch add(VersionVector cut) {
         List<Mark> marks = new ArrayList<>(cut.size());
         for (int i = 0; i < cut.size(); i++) marks.add(new Mark(cut.origin(i).hash(), cut.version(i), 0));
         Watch watch = new Watch(replica.random.nextLong(), marks, cut, replica.nowNanos);
@@ -237,7 +237,7 @@ final class Watches {
             next = Math.min(next, watch.nextNanos);
         }
         if (next == Long.MAX_VALUE && (!waits.isEmpty() || isFollowing() && !unseen.isEmpty()))
-            next = nowNanos + replica.settings.periodNanos();
+            next = nowNanos + replica.settings.intervalNanos();
         if (next < Long.MAX_VALUE) replica.timers.set(StateReplica.Timer.GOSSIP, next);
     }
 
@@ -251,7 +251,7 @@ final class Watches {
     }
 
     private void push(Watch watch) {
-        long period = replica.settings.periodNanos();
+        long period = replica.settings.intervalNanos();
         int late = Math.clamp(watch.fruitless - patience(), 0, 10);
         watch.nextNanos = replica.nowNanos + Math.min(period << late, 10 * period);
         watch.fruitless++;
@@ -270,7 +270,7 @@ final class Watches {
         Watch watch = watches.get(message.id());
         if (watch == null) {
             if (watches.size() >= MAX_WATCHES && !makeRoom()) return;
-            watch = new Watch(message.id(), List.copyOf(message.cut()), Context.EMPTY, replica.nowNanos);
+            watch = new Watch(message.id(), List.copyOf(message.cut()), VersionVector.EMPTY, replica.nowNanos);
             watches.put(watch.id, watch);
         }
         if (!watch.cut.equals(message.cut())) return;
@@ -306,7 +306,7 @@ final class Watches {
         watch.fruitless = full ? patience() : 0; // who lacks the result asks for it
         watch.changedNanos = replica.nowNanos;
         // Until then the tree has its chance, also if packets take long: gossip would make a busy network busier.
-        long chanceNanos = Math.max(replica.settings.periodNanos(), 2 * usualNanos);
+        long chanceNanos = Math.max(replica.settings.intervalNanos(), 2 * usualNanos);
         watch.nextNanos = Math.max(watch.nextNanos, watch.sinceNanos + chanceNanos);
         soon();
         answer(watch);
@@ -370,7 +370,7 @@ final class Watches {
             int seen = seenBy(wait.update.origin(), wait.update.version()).cardinality();
             if (seen < wanted) continue;
             each.remove();
-            replica.answer(wait.id, new SeenBy(view.names(), seen, wait.viewChanged));
+            replica.answer(wait.id, new ReplicationProgress(view.names(), seen, wait.viewChanged));
         }
         for (Unseen oldest; (oldest = unseen.peekFirst()) != null; unseen.pollFirst())
             if (!view.isFull(seenBy(oldest.origin(), oldest.version()))) break;
@@ -379,10 +379,10 @@ final class Watches {
         boolean same = reported != null
                 && reported.upToDate() == now.upToDate()
                 && reported.members() == now.members()
-                && (reported.oldestUnseenNanos() == 0) == (now.oldestUnseenNanos() == 0);
+                && (reported.lagNanos() == 0) == (now.lagNanos() == 0);
         if (same) return;
         reported = isFollowing() ? now : null;
-        replica.publish(new StateEvent.Converging(now));
+        replica.publish(new StateEvent.ConvergenceChanged(now));
     }
 
     /** The members of the view that are known to have an update of this node. */
@@ -400,7 +400,7 @@ final class Watches {
         upToDate.set(0, view.size());
         for (Origin origin : origins)
             if (unseen.stream().anyMatch(each -> each.origin().equals(origin)))
-                upToDate.and(seenBy(origin, store.seen(origin)));
+                upToDate.and(seenBy(origin, store.visibleVersion(origin)));
         // Writes older than the first request were not tracked until then, so their age does not count.
         long sinceNanos = Math.max(oldest.nanos(), followSinceNanos);
         return new Convergence(upToDate.cardinality(), view.size(), Math.max(1, replica.nowNanos - sinceNanos));
@@ -419,7 +419,7 @@ final class Watches {
         }
         long collectNanos = replica.settings.collectNanos();
         replica.timers.set(StateReplica.Timer.COLLECT, replica.nowNanos + collectNanos);
-        forget(Context.EMPTY);
+        forget(VersionVector.EMPTY);
         long turn = view.self() == 0 ? 0 : collectNanos * (2 + Math.min(view.self(), 16));
         if (replica.nowNanos - garbageSinceNanos < turn) return;
         Watch running = collecting;
@@ -428,14 +428,14 @@ final class Watches {
             if (running.own.only(origin -> store.logs.get(origin) == null).size() == 0) return;
             watches.remove(running.id);
         }
-        Context cut = store.garbage.cut(MAX_CUT);
+        VersionVector cut = store.garbage.cut(MAX_CUT);
         if (cut.size() == 0) return;
         collecting = add(cut);
         soon();
     }
 
     private void collect(Watch watch) {
-        Context cut = Context.EMPTY;
+        VersionVector cut = VersionVector.EMPTY;
         for (Mark mark : watch.cut) {
             OriginLog log = store.logs.get(mark.origin());
             if (log != null) cut = cut.with(log.origin, mark.version());
@@ -444,7 +444,7 @@ final class Watches {
     }
 
     /** Forgets the pasts that all members have seen, and in any case the longest ones. */
-    void forget(Context seenByAll) {
+    void forget(VersionVector seenByAll) {
         if (store.garbage.isEmpty()) return;
         if (store.garbage.collect(seenByAll) + store.garbage.collectLongest(replica.members::isOver) > 0)
             garbageSinceNanos = replica.nowNanos;

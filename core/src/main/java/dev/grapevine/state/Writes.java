@@ -21,7 +21,7 @@ final class Writes {
         byte @Nullable [] value;
 
         @Nullable
-        Context seen;
+        VersionVector seen;
 
         boolean stamped;
         boolean counts;
@@ -38,26 +38,26 @@ final class Writes {
 
     void submit(long id, StateCommand.Write write) {
         check(write.key(), write.value());
-        Context seen = write.seen() == null ? null : Context.of(write.seen());
-        boolean isUrgent = write.key().isRingFact();
+        VersionVector seen = write.context() == null ? null : VersionVector.of(write.context());
+        boolean isUrgent = write.key().isRingKey();
         Waiting each =
                 isUrgent ? new Waiting(write.key()) : enqueue(seen == null ? write.key() : new Object(), write.key());
         each.ids.add(id);
         each.value = write.value();
         each.seen = seen;
-        each.stamped = write.stamped();
+        each.stamped = write.timestamped();
         if (isUrgent) make(each);
         else admit();
     }
 
-    void submit(long id, StateCommand.Count count) {
-        StateKey key = Counters.key(count.counter(), replica.facts.node());
-        if (count.by() == Long.MIN_VALUE || Math.abs(count.by()) > Counters.MAX_STEP)
+    void submit(long id, StateCommand.Increment count) {
+        StateKey key = CounterState.key(count.counter(), replica.facts.node());
+        if (count.delta() == Long.MIN_VALUE || Math.abs(count.delta()) > CounterState.MAX_STEP)
             throw new IllegalArgumentException(
-                    "a counter moves by at most " + Counters.MAX_STEP + " at once, not by " + count.by());
+                    "a counter moves by at most " + CounterState.MAX_STEP + " at once, not by " + count.delta());
         Waiting each = enqueue(key, key);
         each.ids.add(id);
-        each.by += count.by();
+        each.by += count.delta();
         each.counts = true;
         admit();
     }
@@ -101,7 +101,8 @@ final class Writes {
     private void make(Waiting write) {
         Origin origin = write.key.isShared() ? replica.shared : replica.facts;
         StateStore store = replica.store;
-        byte[] value = write.counts ? Counters.add(store.get(write.key), replica.facts.life(), write.by) : write.value;
+        byte[] value =
+                write.counts ? CounterState.add(store.get(write.key), replica.facts.runId(), write.by) : write.value;
         long version = value == null && !write.stamped
                 ? store.remove(origin, write.key, write.seen)
                 : store.put(
@@ -110,7 +111,7 @@ final class Writes {
                         write.seen,
                         value == null ? Value.REMOVED : Value.of(value),
                         write.stamped ? replica.clock.next() : 0);
-        Update update = new Update(write.key, origin, version);
+        LocalWrite update = new LocalWrite(write.key, origin, version);
         for (long id : write.ids) replica.answer(id, update);
         if (version > 0) replica.wrote(origin);
     }

@@ -44,7 +44,7 @@ final class Admission {
         Member joiner = join.self();
         view.self.seenAt(join.to(), from);
         int row = turn.table.row(joiner.name());
-        if (row < 0 || turn.table.member(row).canBecome(joiner.generation(), joiner.incarnation())) {
+        if (row < 0 || turn.table.member(row).isPlausibleSuccessor(joiner.generation(), joiner.incarnation())) {
             if (row < 0 || turn.table.member(row).address().equals(joiner.address())) {
                 if (row != turn.self.row) admit(joiner, from);
             } else if (row == turn.self.row) {
@@ -58,7 +58,7 @@ final class Admission {
                     if (answered)
                         turn.send(
                                 from,
-                                new Message.Duplicate(
+                                new Message.NameConflict(
                                         holder.member,
                                         Self.IN_COMPANY_MILLIS + (turn.nowNanos - holder.sinceNanos()) / 1_000_000));
                     else admit(joiner, from);
@@ -71,7 +71,7 @@ final class Admission {
     // A node on several networks does not know which of its addresses others reach. Send it the one we see.
     void sendSeenAddress(Member peer, Route from) {
         if (!from.isStream() && !from.address().equals(peer.address()))
-            turn.send(from, new Message.Seen(from.address()));
+            turn.send(from, new Message.ObservedAddress(from.address()));
     }
 
     /** Whether {@code claim} can be the known process itself. Only that process raises its own incarnation. */
@@ -92,15 +92,15 @@ final class Admission {
         boolean above = known.generation() >= claim.generation() && !isSameLife(known, claim);
         if (above && row >= 0 && isOvertaken(claim, row)) return; // a new process will ask again
         boolean again = !above && row >= 0 && known.generation() == claim.generation();
-        if (above) letIn(claim.reborn(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
+        if (above) letIn(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
         else if (again || from.isStream()) {
             // The table may still be on its way.
             long sentNanos = again && known.isLive() ? turn.table.learned(row).atNanos() : Long.MIN_VALUE / 2;
-            if (from.isStream() || turn.nowNanos - sentNanos >= turn.settings.seedNanos() / 2) letIn(claim, from);
+            if (from.isStream() || turn.nowNanos - sentNanos >= turn.settings.seedRetryNanos() / 2) letIn(claim, from);
         } else {
             boolean small = turn.table.live() <= Announcements.SMALL;
             boolean rush = !small || groupNanos == admittedNanos;
-            long dueNanos = admittedNanos + turn.settings.gossipNanos() / (rush ? 4 : 200);
+            long dueNanos = admittedNanos + turn.settings.gossipIntervalNanos() / (rush ? 4 : 200);
             if (!small || turn.nowNanos < dueNanos || waiting.containsKey(Kind.JOINED))
                 collect(Kind.JOINED, claim, dueNanos);
             else {
@@ -116,7 +116,7 @@ final class Admission {
         return known.isLive()
                 && known.generation() == claim.generation()
                 && known.address().equals(claim.address())
-                && turn.nowNanos - turn.table.learned(row).atNanos() < 2 * turn.settings.seedNanos();
+                && turn.nowNanos - turn.table.learned(row).atNanos() < 2 * turn.settings.seedRetryNanos();
     }
 
     /** Keeps a member for an announcement at {@code dueNanos}. */
@@ -128,7 +128,7 @@ final class Admission {
 
     /** A failed member has answered this node. */
     void returned(Member member) {
-        collect(Kind.RETURNED, member, turn.nowNanos + turn.settings.gossipNanos() / 4);
+        collect(Kind.RETURNED, member, turn.nowNanos + turn.settings.gossipIntervalNanos() / 4);
     }
 
     void due(Kind kind) {
@@ -160,12 +160,12 @@ final class Admission {
         view.learnQuietly(joiner, 0, from);
         announcements.sendTable(joiner, from);
         sendIfNotLive(joiner, from);
-        collect(Kind.WELCOMED, joiner, turn.nowNanos + turn.settings.gossipNanos() / 8);
+        collect(Kind.JOINED_SINGLY, joiner, turn.nowNanos + turn.settings.gossipIntervalNanos() / 8);
     }
 
     // Our record lists the newcomer as failed or left, and is newer than its join. Send the record, so that it refutes.
     private void sendIfNotLive(Member joiner, Route to) {
         Member known = turn.table.member(joiner.name());
-        if (known != null && !known.isLive()) turn.send(to, new Message.Known(known));
+        if (known != null && !known.isLive()) turn.send(to, new Message.MemberRecord(known));
     }
 }

@@ -67,7 +67,7 @@ final class Announcements {
         if (kind == Kind.JOINED) for (Member member : members) if (view.self.isLetIn(member)) sync.joined(from);
         if (view.self.holder() != null) return;
         for (Member member : announce.others()) if (member.isLive()) view.learnQuietly(member, 1, from);
-        long since = turn.nowNanos - YOUNG_ROUNDS * turn.settings.gossipNanos();
+        long since = turn.nowNanos - YOUNG_ROUNDS * turn.settings.gossipIntervalNanos();
         boolean fresh = false;
         for (Member member : members) {
             fresh |= member.isLive() && view.learnQuietly(member, 1, from);
@@ -88,7 +88,7 @@ final class Announcements {
     }
 
     private int children(Kind kind) {
-        return kind == Kind.WELCOMED || kind == Kind.JOINED && turn.table.live() <= SMALL
+        return kind == Kind.JOINED_SINGLY || kind == Kind.JOINED && turn.table.live() <= SMALL
                 ? CHILDREN
                 : CHILDREN_BY_STREAM;
     }

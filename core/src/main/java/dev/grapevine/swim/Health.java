@@ -97,10 +97,10 @@ final class Health {
 
     /** This process lost time. */
     void paused(long lostNanos) {
-        worse(1 + (int) Math.min(8, lostNanos / turn.settings.probeNanos()));
+        worse(1 + (int) Math.min(8, lostNanos / turn.settings.probeIntervalNanos()));
         turn.publish(new MembershipEvent.Paused(lostNanos, score));
-        if (lostNanos >= turn.settings.probeNanos()) troubled();
-        if (lostNanos >= ISOLATED_PERIODS * turn.settings.probeNanos()) connectedNanos = turn.nowNanos;
+        if (lostNanos >= turn.settings.probeIntervalNanos()) troubled();
+        if (lostNanos >= ISOLATED_PERIODS * turn.settings.probeIntervalNanos()) connectedNanos = turn.nowNanos;
     }
 
     /** This node probably caused what it saw, so it doubts itself for a while. */
@@ -113,8 +113,9 @@ final class Health {
     void checkIsolation(boolean expectsCompany) {
         long silent = turn.nowNanos - receivedNanos;
         boolean knowsSomebody = turn.table.size() > 1;
-        if (isolated || !expectsCompany && !knowsSomebody || silent < ISOLATED_PERIODS * turn.settings.probeNanos())
-            return;
+        if (isolated
+                || !expectsCompany && !knowsSomebody
+                || silent < ISOLATED_PERIODS * turn.settings.probeIntervalNanos()) return;
         if (knowsSomebody && unanswered < ISOLATED_PROBES) return;
         isolated = true;
         turn.publish(new MembershipEvent.Isolated(silent, turn.table.size() - 1, unanswered));
@@ -147,14 +148,15 @@ final class Health {
      * is over.
      */
     long probeNanos() {
-        boolean failed =
-                !failures.isEmpty() && turn.nowNanos - failures.getLast() < WELL_PERIODS * turn.settings.probeNanos();
-        return restrained || failed ? turn.settings.probeNanos() : stretch(turn.settings.probeNanos());
+        boolean failed = !failures.isEmpty()
+                && turn.nowNanos - failures.getLast() < WELL_PERIODS * turn.settings.probeIntervalNanos();
+        return restrained || failed ? turn.settings.probeIntervalNanos() : stretch(turn.settings.probeIntervalNanos());
     }
 
     /** Whether this node had no reason to doubt itself recently. */
     boolean isWell() {
-        return score <= WELL_SCORE && turn.nowNanos - troubledNanos > TROUBLE_PERIODS * turn.settings.probeNanos();
+        return score <= WELL_SCORE
+                && turn.nowNanos - troubledNanos > TROUBLE_PERIODS * turn.settings.probeIntervalNanos();
     }
 
     /** How long this node has been connected to others without a gap. */
@@ -171,8 +173,8 @@ final class Health {
      */
     boolean mayAccuse(long sinceNanos) {
         int others = turn.table.live() - 2;
-        long patience = turn.settings.probeNanos() * Math.min(60, 5L * others);
-        if (turn.settings.partial()) return true; // a wrongly dropped neighbour is easily replaced
+        long patience = turn.settings.probeIntervalNanos() * Math.min(60, 5L * others);
+        if (turn.settings.partialView()) return true; // a wrongly dropped neighbour is easily replaced
         return others <= 0 || receivedNanos >= sinceNanos || turn.nowNanos - receivedNanos >= patience;
     }
 
@@ -183,10 +185,10 @@ final class Health {
      * next check.
      */
     long judgeInNanos() {
-        if (storm) return turn.settings.stormNanos();
-        return mayAccuse(turn.nowNanos - 5 * turn.settings.probeNanos() / 2)
+        if (storm) return turn.settings.selfPreservationWindowNanos();
+        return mayAccuse(turn.nowNanos - 5 * turn.settings.probeIntervalNanos() / 2)
                 ? 0
-                : turn.jittered(turn.settings.probeNanos());
+                : turn.jittered(turn.settings.probeIntervalNanos());
     }
 
     /**
@@ -201,16 +203,16 @@ final class Health {
     void suspected(int recent) {
         int view = turn.table.live();
         double share = recent / (double) Math.max(1, view);
-        if (storm || recent < STORM_MINIMUM || share <= turn.settings.stormShare()) return;
+        if (storm || recent < STORM_MINIMUM || share <= turn.settings.selfPreservationThreshold()) return;
         storm = true;
         stormBeganNanos = turn.nowNanos;
-        turn.publish(new MembershipEvent.StormBegan(recent, view, share));
+        turn.publish(new MembershipEvent.SelfPreservationStarted(recent, view, share));
     }
 
     /** The storm is over. The {@code held} postponed suspects get a final probe. */
     void stormEnded(int held) {
         storm = false;
-        turn.publish(new MembershipEvent.StormEnded(held, turn.nowNanos - stormBeganNanos));
+        turn.publish(new MembershipEvent.SelfPreservationEnded(held, turn.nowNanos - stormBeganNanos));
     }
 
     // ---- returning ----
@@ -231,7 +233,7 @@ final class Health {
         if (turn.nowNanos - restrainedNanos > 2 * PATIENCE * wellNanos()) doublings = 0; // the last stay was long ago
         if (status == Status.SUSPECT) note(accusations, ACCUSATION_PERIODS);
         if (status != Status.FAILED) return false;
-        long soon = ONE_FAILURE_PERIODS * turn.settings.probeNanos();
+        long soon = ONE_FAILURE_PERIODS * turn.settings.probeIntervalNanos();
         if (failures.isEmpty() || turn.nowNanos - failures.getLast() >= soon) note(failures, FAILURE_PERIODS);
         // Our probes may work although nobody reaches the address we announce. So many failures are reason enough.
         if (failures.size() >= 2 * FAILURES) troubled();
@@ -241,14 +243,15 @@ final class Health {
         restrained = true;
         restrainedNanos = turn.nowNanos;
         accusedIncarnation = incarnation;
-        turn.publish(new MembershipEvent.Restrained(failures.size(), accusations.size(), wellNanos()));
+        turn.publish(new MembershipEvent.Quarantined(failures.size(), accusations.size(), wellNanos()));
         return true;
     }
 
     /** Whether this node and others lately missed the same members. A sick node misses those that others reach. */
     boolean sawPartition() {
         return missed.size() == OTHER_SIDE
-                && turn.nowNanos - missed.firstEntry().getValue() < OTHER_SIDE_PERIODS * turn.settings.probeNanos();
+                && turn.nowNanos - missed.firstEntry().getValue()
+                        < OTHER_SIDE_PERIODS * turn.settings.probeIntervalNanos();
     }
 
     boolean isRestrained() {
@@ -274,7 +277,7 @@ final class Health {
     }
 
     private long wellNanos() {
-        return WELL_PERIODS * turn.settings.probeNanos() << doublings;
+        return WELL_PERIODS * turn.settings.probeIntervalNanos() << doublings;
     }
 
     private void note(ArrayDeque<Long> moments, int periods) {
@@ -284,7 +287,7 @@ final class Health {
     }
 
     private void prune(ArrayDeque<Long> moments, int periods) {
-        long from = turn.nowNanos - periods * turn.settings.probeNanos();
+        long from = turn.nowNanos - periods * turn.settings.probeIntervalNanos();
         while (!moments.isEmpty() && moments.getFirst() < from) moments.removeFirst();
     }
 }

@@ -31,12 +31,12 @@ public sealed interface MemberCommand extends Command {
      * Sets the addresses on which this node listens. It announces the one from which its packets arrive, once another
      * node has reported that one.
      */
-    record ListensOn(List<Address> interfaces) implements MemberCommand {
-        public ListensOn {
+    record SetListenAddresses(List<Address> interfaces) implements MemberCommand {
+        public SetListenAddresses {
             interfaces = List.copyOf(interfaces);
         }
     }
 
     /** Removes a failed member from the whole cluster. Refused if the member is unknown or alive. */
-    record Forget(String name) implements MemberCommand {}
+    record ForceLeave(String name) implements MemberCommand {}
 }

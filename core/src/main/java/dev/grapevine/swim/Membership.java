@@ -36,19 +36,19 @@ public final class Membership {
         record StreamFailed(Address to, int sequence, CloseReason reason) implements Input {}
 
         /** A command of the application. */
-        record Commanded(MemberCommand command) implements Input {}
+        record CommandReceived(MemberCommand command) implements Input {}
 
         /** Addresses remembered from an earlier run, tried like seeds. */
-        record Remember(List<Address> addresses) implements Input {}
+        record KnownPeers(List<Address> addresses) implements Input {}
 
         /** The result of a {@link Effect.Resolve}. */
         record Resolved(String host, int port, List<Address> addresses) implements Input {}
 
         /** Gives this node a new generation. */
-        record Renew() implements Input {}
+        record NewGeneration() implements Input {}
 
         /** This process was paused or starved for this long. */
-        record Paused(long lostNanos) implements Input {}
+        record Paused(long pauseNanos) implements Input {}
 
         /** Time has passed; timers may be due. */
         record Tick() implements Input {}
@@ -75,10 +75,10 @@ public final class Membership {
          * A peer's digest differs from ours. The difference may lie in the member table or in the state behind {@link
          * #extraDigest}.
          */
-        record Differs(Address peer) implements Effect {}
+        record DigestMismatch(Address peer) implements Effect {}
 
         /** A member answered a datagram after {@code roundTripNanos}. */
-        record Measured(Member member, long roundTripNanos) implements Effect {}
+        record RttMeasured(Member member, long roundTripNanos) implements Effect {}
 
         /** The other members have been informed that this node leaves. */
         record LeaveDone() implements Effect {}
@@ -129,12 +129,12 @@ public final class Membership {
                 prober.streamFailed(sequence, reason);
                 announcements.streamFailed(sequence);
             }
-            case Input.Commanded(MemberCommand command) -> commanded(command);
-            case Input.Remember(List<Address> addresses) -> seeds.remember(addresses);
+            case Input.CommandReceived(MemberCommand command) -> commanded(command);
+            case Input.KnownPeers(List<Address> addresses) -> seeds.remember(addresses);
             case Input.Resolved(String host, int port, List<Address> addresses) ->
                 seeds.resolved(host, port, addresses);
-            case Input.Renew() -> self.outbid(turn.self.member.generation());
-            case Input.Paused(long lostNanos) -> paused(lostNanos);
+            case Input.NewGeneration() -> self.outbid(turn.self.member.generation());
+            case Input.Paused(long pauseNanos) -> paused(pauseNanos);
             case Input.Tick() -> {}
         }
         tick();
@@ -146,15 +146,15 @@ public final class Membership {
             case MemberCommand.Leave() -> leave();
             case MemberCommand.SetTags(Tags tags) -> changeSelf(turn.self.member.address(), tags);
             case MemberCommand.SetAddress(Address address) -> changeSelf(address, turn.self.member.tags());
-            case MemberCommand.ListensOn(List<Address> interfaces) -> self.listensOn(interfaces);
-            case MemberCommand.Forget(String name) -> view.forget(name);
+            case MemberCommand.SetListenAddresses(List<Address> interfaces) -> self.listensOn(interfaces);
+            case MemberCommand.ForceLeave(String name) -> view.forget(name);
         }
     }
 
     private static boolean isForOutsiders(Message message) {
-        return message instanceof Message.Seen
+        return message instanceof Message.ObservedAddress
                 || message instanceof Message.Announce
-                || message instanceof Message.Duplicate;
+                || message instanceof Message.NameConflict;
     }
 
     /** When the driver owes the next {@link Input.Tick}. */
@@ -166,7 +166,7 @@ public final class Membership {
     private void start() {
         started = true;
         // A random phase, so that nodes started together do not probe together.
-        turn.timers.set(new Timer.ProbeDue(), turn.nowNanos + turn.random.nextLong(turn.settings.probeNanos()));
+        turn.timers.set(new Timer.ProbeDue(), turn.nowNanos + turn.random.nextLong(turn.settings.probeIntervalNanos()));
         if (view.neighbors != null) view.neighbors.tick();
     }
 
@@ -189,7 +189,7 @@ public final class Membership {
             }
             case Message.PingRequest request -> prober.onPingRequest(request, from);
             case Message.Nack nack -> prober.onNack(nack, from);
-            case Message.Accuse accuse -> prober.onAccuse(accuse, from);
+            case Message.ConfirmRequest accuse -> prober.onAccuse(accuse, from);
             case Message.Join join -> {
                 if (!leaving) admission.onJoin(join, from);
             }
@@ -199,10 +199,10 @@ public final class Membership {
             case Message.SyncRequest request -> sync.onRequest(request, from);
             case Message.SyncSummary summary -> sync.onSummary(summary, from);
             case Message.SyncPull pull -> sync.onPull(pull, from);
-            case Message.Known known -> sync.onKnown(known, from);
-            case Message.Duplicate duplicate -> self.onDuplicate(duplicate.other(), duplicate.ageMillis(), from);
-            case Message.Seen(Address address) -> self.seenAt(address, from);
-            case Message.Views views -> {} // only nodes with partial views use it
+            case Message.MemberRecord known -> sync.onKnown(known, from);
+            case Message.NameConflict duplicate -> self.onDuplicate(duplicate.other(), duplicate.ageMillis(), from);
+            case Message.ObservedAddress(Address address) -> self.seenAt(address, from);
+            case Message.Overlay views -> {} // only nodes with partial views use it
             case Update.Alive alive -> onAlive(alive, from);
             case Update.Suspect suspect -> suspicions.onSuspect(suspect, from);
             case Update.Failed failed -> suspicions.onFailed(failed, from);
@@ -236,7 +236,7 @@ public final class Membership {
                     self.checkHolder();
                     suspicions.checkStorm();
                     if (turn.health.mayReturn())
-                        self.announce(turn.self.member.outbidding(turn.health.accusedIncarnation()));
+                        self.announce(turn.self.member.supersede(turn.health.accusedIncarnation()));
                     Entry next = view.nextToProbe(sync.isBehind());
                     if (next != null) prober.probe(next, Prober.Purpose.ROUTINE);
                     if (view.neighbors != null) view.neighbors.lookAround();
@@ -264,8 +264,8 @@ public final class Membership {
 
     private void changeSelf(Address address, Tags tags) {
         if (leaving) return;
-        Member next = turn.self.member.outbidding(turn.self.member.incarnation());
-        self.announce(next.at(address, next.incarnation()).with(tags, next.incarnation()));
+        Member next = turn.self.member.supersede(turn.self.member.incarnation());
+        self.announce(next.withAddress(address, next.incarnation()).withTags(tags, next.incarnation()));
     }
 
     private void leave() {
@@ -275,18 +275,18 @@ public final class Membership {
         self.announceLeave();
         // Three rounds are enough to spread the news. With no peers there is nothing to wait for.
         int rounds = turn.table.live() == 0 || view.neighbors != null ? 0 : 3;
-        turn.timers.set(new Timer.LeaveEnd(), turn.nowNanos + rounds * turn.settings.gossipNanos());
+        turn.timers.set(new Timer.LeaveEnd(), turn.nowNanos + rounds * turn.settings.gossipIntervalNanos());
     }
 
-    private void paused(long lostNanos) {
-        turn.health.paused(lostNanos);
+    private void paused(long pauseNanos) {
+        turn.health.paused(pauseNanos);
         prober.paused();
-        suspicions.paused(lostNanos);
+        suspicions.paused(pauseNanos);
         // After a long pause others may be about to declare this node failed. A newer incarnation stops them. A short
         // pause can wait for an accusation, and a node that pauses often must not flood the cluster with incarnations.
-        long probe = turn.settings.probeNanos();
+        long probe = turn.settings.probeIntervalNanos();
         boolean renewed = turn.nowNanos - renewedNanos < RENEWAL_PERIODS * probe;
-        if (lostNanos < DECIDING_PERIODS * probe || renewed || leaving || turn.health.isRestrained()) return;
+        if (pauseNanos < DECIDING_PERIODS * probe || renewed || leaving || turn.health.isRestrained()) return;
         renewedNanos = turn.nowNanos;
         self.renew();
     }
@@ -302,7 +302,7 @@ public final class Membership {
     }
 
     /** The node that already uses this node's name and so keeps it out of the cluster; null if there is none. */
-    public @Nullable Member holderOfName() {
+    public @Nullable Member conflictingMember() {
         return self.holder();
     }
 
@@ -312,7 +312,7 @@ public final class Membership {
     }
 
     /** Whether this node has never met another member although it was given seeds. */
-    public boolean isSeeking() {
+    public boolean isJoining() {
         return seeds.isSeeking();
     }
 
@@ -357,8 +357,8 @@ public final class Membership {
     }
 
     /** Whether this node knows some neighbours and not all members. */
-    public boolean isPartial() {
-        return turn.settings.partial();
+    public boolean hasPartialView() {
+        return turn.settings.partialView();
     }
 
     /** The wall clock at {@code nowNanos}. */
@@ -366,8 +366,8 @@ public final class Membership {
         turn.startMillis = epochMillis - nowNanos / 1_000_000;
     }
 
-    /** Reserve addresses of a node with {@link MembershipSettings#partial}; empty on other nodes. */
-    public List<Address> reserve() {
+    /** Reserve addresses of a node with {@link MembershipSettings#partialView}; empty on other nodes. */
+    public List<Address> passiveView() {
         return view.neighbors == null ? List.of() : view.neighbors.reserve();
     }
 
@@ -376,10 +376,10 @@ public final class Membership {
      * node with a partial view draws from its reserve, which samples the whole cluster.
      */
     public List<Address> samplePeers(int wanted, RandomGenerator random) {
-        List<Address> reserve = new ArrayList<>(reserve());
-        if (!reserve.isEmpty()) {
-            while (reserve.size() > wanted) reserve.remove(random.nextInt(reserve.size()));
-            return reserve;
+        List<Address> passiveView = new ArrayList<>(passiveView());
+        if (!passiveView.isEmpty()) {
+            while (passiveView.size() > wanted) passiveView.remove(random.nextInt(passiveView.size()));
+            return passiveView;
         }
         List<Address> peers = new ArrayList<>();
         for (Member member : turn.table.sample(wanted, turn.self, null, random)) peers.add(member.address());
@@ -391,7 +391,7 @@ public final class Membership {
      *
      * @param detour nanoseconds from this node to a helper, on to the probed member, and back; -1 if unknown
      */
-    public void prefer(ToLongBiFunction<Member, Member> detour) {
+    public void preferRelays(ToLongBiFunction<Member, Member> detour) {
         prober.prefer(detour);
     }
 

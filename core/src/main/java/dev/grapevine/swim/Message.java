@@ -2,8 +2,8 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
@@ -14,25 +14,25 @@ import org.jspecify.annotations.Nullable;
 /** The messages of the membership protocol. Layouts: {@code docs/protocols/native.md}. */
 public sealed interface Message extends Encodable {
     @Override
-    default Message pass(Fields f) {
+    default Message visitFields(Fields f) {
         return MessageFields.pass(this, f, UnaryOperator.identity());
     }
 
     /** The type of this message on the wire, from 1. */
     default int type() {
-        return Fields.kindOf(this, MessageFields.EXAMPLES);
+        return Fields.typeTagOf(this, MessageFields.EXAMPLES);
     }
 
     /**
      * Reads a message of this type.
      *
-     * @param met called for each member; may return another equal object
+     * @param onMember called for each member; may return another equal object
      * @return null if this version does not know the type
      * @throws dev.grapevine.wire.MalformedPacketException if the bytes do not fit the type
      */
-    static @Nullable Message decode(int type, ByteBuffer from, UnaryOperator<Member> met) {
+    static @Nullable Message decode(int type, ByteBuffer from, UnaryOperator<Member> onMember) {
         if (type < 1 || type > MessageFields.EXAMPLES.size()) return null;
-        return MessageFields.pass(MessageFields.EXAMPLES.get(type - 1), Fields.from(from), met);
+        return MessageFields.pass(MessageFields.EXAMPLES.get(type - 1), Fields.reader(from), onMember);
     }
 
     /**
@@ -58,7 +58,7 @@ public sealed interface Message extends Encodable {
     record Nack(int sequence) implements Message {}
 
     /** The sender could not reach this member and asks the receiver to probe it at once. */
-    record Accuse(String name, long generation, long incarnation) implements Message {}
+    record ConfirmRequest(String name, long generation, long incarnation) implements Message {}
 
     /** Asks the node at the address {@code to} to let this one in; answered by {@link Announce}. */
     record Join(Member self, Address to) implements Message {}
@@ -82,7 +82,7 @@ public sealed interface Message extends Encodable {
             /** They join as a group: everybody receives the news, and they receive a table too. */
             JOINED,
             /** They came in one by one and have a table: everybody receives the news. */
-            WELCOMED,
+            JOINED_SINGLY,
             /** They had failed and answer again: they pass the news on among themselves, and the others do so too. */
             RETURNED
         }
@@ -111,7 +111,7 @@ public sealed interface Message extends Encodable {
     record SyncPull(int[] nameTags) implements Message {}
 
     /** The sender's row of one member, sent during a join or a comparison of tables. */
-    record Known(Member member) implements Message {}
+    record MemberRecord(Member member) implements Message {}
 
     /**
      * The receiver has the name of another node. The one that has been in the cluster for longer keeps it.
@@ -119,13 +119,13 @@ public sealed interface Message extends Encodable {
      * @param other the other node
      * @param ageMillis how long it has been in the cluster without a gap, as far as the sender knows
      */
-    record Duplicate(Member other, long ageMillis) implements Message {}
+    record NameConflict(Member other, long ageMillis) implements Message {}
 
     /** The address from which the receiver's packet arrived, if that differs from the address it announced. */
-    record Seen(Address address) implements Message {}
+    record ObservedAddress(Address address) implements Message {}
 
     /** A HyParView message between nodes with partial views, with the sender's own row. */
-    record Views(Member self, HyParView.Message message) implements Message {}
+    record Overlay(Member self, HyParView.Message message) implements Message {}
 
     /** News that is piggybacked on packets. The newest update about a member replaces older ones in every queue. */
     sealed interface Update extends Message {
@@ -136,16 +136,16 @@ public sealed interface Message extends Encodable {
         int hops();
 
         /** The same update with one more hop. */
-        default Update further() {
-            int more = Math.min(255, hops() + 1);
+        default Update forwarded() {
+            int nextHops = Math.min(255, hops() + 1);
             return switch (this) {
-                case Alive(Member member, int hops) -> new Alive(member, more);
-                case Suspect(String name, long generation, long incarnation, String accuser, int hops) ->
-                    new Suspect(name, generation, incarnation, accuser, more);
-                case Failed(String name, long generation, long incarnation, Verdict verdict, int hops) ->
-                    new Failed(name, generation, incarnation, verdict, more);
+                case Alive(Member member, int hops) -> new Alive(member, nextHops);
+                case Suspect(String name, long generation, long incarnation, String reporter, int hops) ->
+                    new Suspect(name, generation, incarnation, reporter, nextHops);
+                case Failed(String name, long generation, long incarnation, FailureReport report, int hops) ->
+                    new Failed(name, generation, incarnation, report, nextHops);
                 case Left(String name, long generation, long incarnation, String by, int hops) ->
-                    new Left(name, generation, incarnation, by, more);
+                    new Left(name, generation, incarnation, by, nextHops);
             };
         }
 
@@ -158,10 +158,11 @@ public sealed interface Message extends Encodable {
         }
 
         /** {@code accuser} could not reach the member. */
-        record Suspect(String name, long generation, long incarnation, String accuser, int hops) implements Update {}
+        record Suspect(String name, long generation, long incarnation, String reporter, int hops) implements Update {}
 
         /** The suspicion ran out; {@code verdict} explains why. */
-        record Failed(String name, long generation, long incarnation, Verdict verdict, int hops) implements Update {}
+        record Failed(String name, long generation, long incarnation, FailureReport report, int hops)
+                implements Update {}
 
         /** The member left on its own, or {@code by} removed it. */
         record Left(String name, long generation, long incarnation, String by, int hops) implements Update {}
@@ -170,13 +171,14 @@ public sealed interface Message extends Encodable {
     /**
      * The reasons why a member was declared failed, for other nodes.
      *
-     * @param judge the node whose suspicion ran out
+     * @param reporter the node whose suspicion ran out
      * @param confirmers nodes that found the same independently, at most {@link #MAX_CONFIRMERS}
      * @param probes the judge's own, at most {@link #MAX_PROBES}, oldest first
      * @param localHealth the judge's score, {@code 0..255}
      * @param silentMillis since the member last answered the judge; 0 if it never did
      */
-    record Verdict(String judge, List<String> confirmers, List<Probe> probes, int localHealth, long silentMillis) {
+    record FailureReport(
+            String reporter, List<String> confirmers, List<Probe> probes, int localHealth, long silentMillis) {
         /** Most confirmers on the wire. */
         public static final int MAX_CONFIRMERS = 4;
 
@@ -184,9 +186,9 @@ public sealed interface Message extends Encodable {
         public static final int MAX_PROBES = 6;
 
         /** One probe: its path, its result, and the time to that result in milliseconds. */
-        public record Probe(Path path, Outcome outcome, long tookMillis) {}
+        public record Probe(ProbeType type, ProbeResult result, long durationMillis) {}
 
-        public Verdict {
+        public FailureReport {
             confirmers = List.copyOf(confirmers);
             probes = List.copyOf(probes);
         }

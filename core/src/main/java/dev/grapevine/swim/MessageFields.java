@@ -2,14 +2,14 @@ package dev.grapevine.swim;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message.Announce;
 import dev.grapevine.swim.Message.Announce.Kind;
+import dev.grapevine.swim.Message.FailureReport;
 import dev.grapevine.swim.Message.Update;
-import dev.grapevine.swim.Message.Verdict;
 import dev.grapevine.wire.Fields;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -22,14 +22,14 @@ final class MessageFields {
     private static final long MAX_MILLIS = (1L << 40) - 1; // 34 years; as nanoseconds they fit a long
 
     private static final List<Status> STATUSES = List.of(Status.values());
-    private static final List<Path> PATHS = List.of(Path.values());
+    private static final List<ProbeType> PATHS = List.of(ProbeType.values());
     private static final List<Kind> KINDS = List.of(Kind.values());
-    private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
+    private static final List<ProbeResult> OUTCOMES = List.of(ProbeResult.values());
 
     private static final Address ADDRESS = Address.loopback(1);
     private static final Member MEMBER = new Member("-", 0, 0, Status.ALIVE, ADDRESS, Tags.NONE, 1, 1);
-    private static final Verdict VERDICT = new Verdict("", List.of(), List.of(), 0, 0);
-    private static final Verdict.Probe PROBE = new Verdict.Probe(Path.DATAGRAM, Outcome.ACK, 0);
+    private static final FailureReport VERDICT = new FailureReport("", List.of(), List.of(), 0, 0);
+    private static final FailureReport.Probe PROBE = new FailureReport.Probe(ProbeType.UDP, ProbeResult.ACK, 0);
     private static final int[] NONE = {};
 
     /** An example of each message, in the order of their types on the wire. */
@@ -38,20 +38,20 @@ final class MessageFields {
             new Message.Ack(0, 0),
             new Message.PingRequest(0, 0, ADDRESS),
             new Message.Nack(0),
-            new Message.Accuse("", 0, 0),
+            new Message.ConfirmRequest("", 0, 0),
             new Message.Join(MEMBER, ADDRESS),
-            new Message.Seen(ADDRESS),
+            new Message.ObservedAddress(ADDRESS),
             new Message.SyncRequest(0, NONE),
             new Message.SyncSummary(0, 0, 0, 0, NONE, NONE),
             new Message.SyncPull(NONE),
-            new Message.Known(MEMBER),
-            new Message.Duplicate(MEMBER, 0),
+            new Message.MemberRecord(MEMBER),
+            new Message.NameConflict(MEMBER, 0),
             new Update.Alive(MEMBER, 0),
             new Update.Suspect("", 0, 0, "", 0),
             new Update.Failed("", 0, 0, VERDICT, 0),
             new Update.Left("", 0, 0, "", 0),
             new Announce(0, 0, 0, Kind.JOINED, List.of(), List.of()),
-            new Message.Views(MEMBER, new HyParView.Message.Join()));
+            new Message.Overlay(MEMBER, new HyParView.Message.Join()));
 
     /** The same for the messages between nodes with partial views. */
     private static final List<HyParView.Message> VIEWS = List.of(
@@ -71,14 +71,14 @@ final class MessageFields {
             case Message.Ping(int sequence, int target, int digest) ->
                 new Message.Ping(sequence(sequence, f), f.i32(target), f.i32(digest));
             case Message.Ack(int sequence, int digest) ->
-                new Message.Ack(sequence(sequence, f), f.more(digest != 0) ? f.i32(digest) : 0);
+                new Message.Ack(sequence(sequence, f), f.hasMore(digest != 0) ? f.i32(digest) : 0);
             case Message.PingRequest(int sequence, int target, Address address) ->
                 new Message.PingRequest(sequence(sequence, f), f.i32(target), f.reachable(address));
             case Message.Nack(int sequence) -> new Message.Nack(sequence(sequence, f));
-            case Message.Accuse(String name, long generation, long incarnation) ->
-                new Message.Accuse(name(name, f), generation(generation, f), incarnation(incarnation, f));
+            case Message.ConfirmRequest(String name, long generation, long incarnation) ->
+                new Message.ConfirmRequest(name(name, f), generation(generation, f), incarnation(incarnation, f));
             case Message.Join(Member self, Address to) -> new Message.Join(member(self, f, met), f.reachable(to));
-            case Message.Seen(Address address) -> new Message.Seen(f.reachable(address));
+            case Message.ObservedAddress(Address address) -> new Message.ObservedAddress(f.reachable(address));
             case Message.SyncRequest(int bits, int[] hashes) -> {
                 int known = f.u8(bits, Digests.MIN_BITS, Digests.MAX_BITS);
                 yield new Message.SyncRequest(known, f.ints(hashes, 1 << known));
@@ -94,9 +94,9 @@ final class MessageFields {
             }
             case Message.SyncPull(int[] nameTags) ->
                 new Message.SyncPull(f.ints(nameTags, f.count(nameTags.length, MAX_LISTED, 4)));
-            case Message.Known(Member member) -> new Message.Known(member(member, f, met));
-            case Message.Duplicate(Member other, long ageMillis) ->
-                new Message.Duplicate(member(other, f, met), f.varint(ageMillis, 0, MAX_MILLIS));
+            case Message.MemberRecord(Member member) -> new Message.MemberRecord(member(member, f, met));
+            case Message.NameConflict(Member other, long ageMillis) ->
+                new Message.NameConflict(member(other, f, met), f.varint(ageMillis, 0, MAX_MILLIS));
             case Update.Alive(Member member, int hops) -> new Update.Alive(member(member, f, met), f.u8(hops));
             case Update.Suspect(String name, long generation, long incarnation, String accuser, int hops) ->
                 new Update.Suspect(
@@ -105,7 +105,7 @@ final class MessageFields {
                         incarnation(incarnation, f),
                         name(accuser, f),
                         f.u8(hops));
-            case Update.Failed(String name, long generation, long incarnation, Verdict verdict, int hops) ->
+            case Update.Failed(String name, long generation, long incarnation, FailureReport verdict, int hops) ->
                 new Update.Failed(
                         name(name, f),
                         generation(generation, f),
@@ -120,11 +120,11 @@ final class MessageFields {
                         sequence(sequence, f),
                         f.i64(from),
                         f.i64(to),
-                        f.one(kind, KINDS),
+                        f.enumValue(kind, KINDS),
                         members(members, f, met),
                         members(others, f, met));
-            case Message.Views(Member self, HyParView.Message view) ->
-                new Message.Views(member(self, f, met), view(f.kind(view, VIEWS), f));
+            case Message.Overlay(Member self, HyParView.Message view) ->
+                new Message.Overlay(member(self, f, met), view(f.typeTag(view, VIEWS), f));
         };
     }
 
@@ -153,7 +153,7 @@ final class MessageFields {
     }
 
     private static String name(String name, Fields f) {
-        return f.text(name, 1, Member.MAX_NAME_BYTES);
+        return f.string(name, 1, Member.MAX_NAME_BYTES);
     }
 
     private static long generation(long generation, Fields f) {
@@ -166,21 +166,21 @@ final class MessageFields {
 
     /** The size of a member on the wire. */
     static int sizeBytes(Member member) {
-        Fields measure = Fields.measure();
+        Fields measure = Fields.sizer();
         member(member, measure, UnaryOperator.identity());
         return measure.sizeBytes();
     }
 
     private static Member member(Member member, Fields f, UnaryOperator<Member> met) {
-        Status status = f.one(member.status(), STATUSES);
+        Status status = f.enumValue(member.status(), STATUSES);
         String name = name(member.name(), f);
         long generation = generation(member.generation(), f);
         long incarnation = incarnation(member.incarnation(), f);
         Address address = f.reachable(member.address());
         int min = f.u8(member.minProtocol(), 1, 255);
         int max = f.u8(member.maxProtocol(), min, 255);
-        Tags tags = member.tags().pass(f);
-        if (!f.reads()) return member;
+        Tags tags = member.tags().visitFields(f);
+        if (!f.isReading()) return member;
         return met.apply(new Member(name, generation, incarnation, status, address, tags, min, max));
     }
 
@@ -188,17 +188,18 @@ final class MessageFields {
         return f.list(members, Integer.MAX_VALUE, MIN_MEMBER_BYTES, MEMBER, (each, same) -> member(each, f, met));
     }
 
-    private static Verdict verdict(Verdict verdict, Fields f) {
-        return new Verdict(
-                name(verdict.judge(), f),
-                f.list(verdict.confirmers(), Verdict.MAX_CONFIRMERS, 2, "", MessageFields::name),
-                f.list(verdict.probes(), Verdict.MAX_PROBES, 3, PROBE, MessageFields::probe),
+    private static FailureReport verdict(FailureReport verdict, Fields f) {
+        return new FailureReport(
+                name(verdict.reporter(), f),
+                f.list(verdict.confirmers(), FailureReport.MAX_CONFIRMERS, 2, "", MessageFields::name),
+                f.list(verdict.probes(), FailureReport.MAX_PROBES, 3, PROBE, MessageFields::probe),
                 f.u8(Math.min(255, verdict.localHealth())),
                 f.varint(verdict.silentMillis(), 0, MAX_MILLIS));
     }
 
-    private static Verdict.Probe probe(Verdict.Probe probe, Fields f) {
-        Path path = f.one(probe.path(), PATHS);
-        return new Verdict.Probe(path, f.one(probe.outcome(), OUTCOMES), f.varint(probe.tookMillis(), 0, MAX_MILLIS));
+    private static FailureReport.Probe probe(FailureReport.Probe probe, Fields f) {
+        ProbeType path = f.enumValue(probe.type(), PATHS);
+        return new FailureReport.Probe(
+                path, f.enumValue(probe.result(), OUTCOMES), f.varint(probe.durationMillis(), 0, MAX_MILLIS));
     }
 }

@@ -33,7 +33,7 @@ final class Neighbors {
         this.turn = turn;
         this.view = view;
         this.seeds = seeds;
-        long period = turn.settings.probeNanos();
+        long period = turn.settings.probeIntervalNanos();
         HyParView.Settings settings = HyParView.Settings.of(SHUFFLE_PERIODS * period, period);
         views = new HyParView(turn.self.member.address(), settings, turn.random);
         seeds.joinBy(this::join);
@@ -57,9 +57,9 @@ final class Neighbors {
             case Message.Ack ack -> prober.onAck(ack, from, sync);
             case Message.PingRequest request -> prober.onPingRequest(request, from);
             case Message.Nack nack -> prober.onNack(nack, from);
-            case Message.Known(Member member) -> introduced(member, from);
+            case Message.MemberRecord(Member member) -> introduced(member, from);
             case Message.Join(Member member, Address to) -> onMessage(member, new HyParView.Message.Join(), from);
-            case Message.Views(Member member, HyParView.Message word) -> onMessage(member, word, from);
+            case Message.Overlay(Member member, HyParView.Message word) -> onMessage(member, word, from);
             default -> {} // only for nodes that know every member
         }
         noteSender(from);
@@ -114,7 +114,7 @@ final class Neighbors {
      */
     void lookAround() {
         if (turn.random.nextInt(SHUFFLE_PERIODS) != 0) return;
-        lost.values().removeIf(since -> turn.nowNanos - since > turn.settings.forgetFailedNanos());
+        lost.values().removeIf(since -> turn.nowNanos - since > turn.settings.reapFailedAfterNanos());
         if (!lost.isEmpty()) join(List.copyOf(lost.keySet()).get(turn.random.nextInt(lost.size())));
         if (probedReserve != null) handle(new Input.Unreachable(probedReserve));
         List<Address> reserve = views.passive();
@@ -152,7 +152,7 @@ final class Neighbors {
                 to,
                 message instanceof HyParView.Message.Join
                         ? new Message.Join(self, to)
-                        : new Message.Views(self, message));
+                        : new Message.Overlay(self, message));
     }
 
     private void up(Address peer) {
@@ -160,8 +160,8 @@ final class Neighbors {
         if (member == null || !member.address().equals(peer)) return; // only a message of the peer brings a link up
         Member before = turn.table.member(member.name());
         if (before != null) handle(new Input.Unreachable(before.address())); // the peer has moved
-        view.learnQuietly(member.as(Status.ALIVE, member.incarnation()), 0, Route.datagram(peer));
-        turn.effects.add(new Membership.Effect.Differs(peer)); // each may have state that the other lacks
+        view.learnQuietly(member.withStatus(Status.ALIVE, member.incarnation()), 0, Route.datagram(peer));
+        turn.effects.add(new Membership.Effect.DigestMismatch(peer)); // each may have state that the other lacks
     }
 
     private @Nullable Member at(Address address) {

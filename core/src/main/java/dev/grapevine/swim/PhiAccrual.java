@@ -32,7 +32,7 @@ final class PhiAccrual {
     /** The member answered a probe or a suspicion. */
     void answered(long nowNanos) {
         double took = nowNanos - askedNanos;
-        if (askedNanos >= 0 && took <= OUTAGE_PERIODS * settings.probeNanos())
+        if (askedNanos >= 0 && took <= OUTAGE_PERIODS * settings.probeIntervalNanos())
             meanSquare += (took * took - meanSquare) / MEMORY;
         askedNanos = -1;
     }
@@ -63,6 +63,6 @@ final class PhiAccrual {
     }
 
     private double meanNanos() {
-        return Math.max(settings.probeNanos() / (double) LEAST, Math.sqrt(meanSquare / 2));
+        return Math.max(settings.probeIntervalNanos() / (double) LEAST, Math.sqrt(meanSquare / 2));
     }
 }

@@ -6,8 +6,8 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -134,7 +134,7 @@ final class Prober {
         turn.send(target.address(), ping(probe));
         // Lifeguard's buddy system: the accused member gets the accusation with the probe and can refute it in its
         // answer.
-        if (target.status() == Status.FAILED) turn.send(target.address(), new Message.Known(target));
+        if (target.status() == Status.FAILED) turn.send(target.address(), new Message.MemberRecord(target));
         else if (target.status() == Status.SUSPECT) turn.send(target.address(), turn.accusation(target));
         long timeout = timeout(entry);
         turn.timers.set(new Timer.ProbeTimeout(probe.sequence), turn.nowNanos + timeout);
@@ -145,7 +145,9 @@ final class Prober {
     /** Probes a member that another node lists as suspect or failed, and sends the member that claim to refute. */
     void doubt(Entry entry, Member claim) {
         if (probe(entry, Purpose.DOUBT))
-            turn.send(entry.member.address(), new Message.Known(entry.member.as(claim.status(), claim.incarnation())));
+            turn.send(
+                    entry.member.address(),
+                    new Message.MemberRecord(entry.member.withStatus(claim.status(), claim.incarnation())));
     }
 
     private static boolean isForReturn(Purpose purpose) {
@@ -171,7 +173,7 @@ final class Prober {
 
     /** How long the other paths have after {@code timeout} for the direct one: a busy member answers late. */
     private long patience(Entry entry, long timeout) {
-        long usual = entry.silence == null ? turn.settings.probeNanos() / 2 : entry.silence.patienceNanos();
+        long usual = entry.silence == null ? turn.settings.probeIntervalNanos() / 2 : entry.silence.patienceNanos();
         return Math.max(2 * timeout, turn.health.stretch(usual));
     }
 
@@ -191,7 +193,7 @@ final class Prober {
         }
         probe.directOver = true;
         probe.restarted = false;
-        observe(probe, Path.DATAGRAM, "", Outcome.TIMEOUT);
+        observe(probe, ProbeType.UDP, "", ProbeResult.TIMEOUT);
         long timeout = timeout(probe.entry);
         if (isForReturn(probe.purpose)) {
             end(probe);
@@ -246,22 +248,22 @@ final class Prober {
         if (probe == null || probe.streamOver) return;
         probe.streamOver = true;
         probe.refused |= reason == CloseReason.REFUSED;
-        observe(probe, Path.STREAM, "", outcome(reason));
+        observe(probe, ProbeType.TCP, "", outcome(reason));
         // The host reports that nothing listens on that port. A restarted process then gets its old name at once.
         if (probe.refused && probe.purpose == Purpose.NAME) end(probe);
         else endIfHopeless(probe);
     }
 
-    private static Outcome outcome(CloseReason reason) {
+    private static ProbeResult outcome(CloseReason reason) {
         return switch (reason) {
-            case REFUSED -> Outcome.REFUSED;
-            case UNREACHABLE -> Outcome.UNREACHABLE;
-            case TIMED_OUT -> Outcome.TIMEOUT;
-            case LOCAL, REMOTE, RESET, OVERLOADED -> Outcome.RESET;
+            case REFUSED -> ProbeResult.REFUSED;
+            case UNREACHABLE -> ProbeResult.UNREACHABLE;
+            case TIMED_OUT -> ProbeResult.TIMEOUT;
+            case LOCAL, REMOTE, RESET, OVERLOADED -> ProbeResult.RESET;
         };
     }
 
-    private void observe(Probe probe, Path path, String relay, Outcome outcome) {
+    private void observe(Probe probe, ProbeType path, String relay, ProbeResult outcome) {
         probe.observations.add(new Observation(
                 turn.selfName(), path, relay, outcome, probe.startedNanos, turn.nowNanos - probe.startedNanos));
     }
@@ -275,7 +277,7 @@ final class Prober {
         probes.remove(probe.sequence);
         turn.timers.cancel(new Timer.ProbeTimeout(probe.sequence));
         if (probe.streamAsked && !probe.streamOver)
-            observe(probe, Path.STREAM, "", probe.streamAccepted ? Outcome.BUSY : Outcome.TIMEOUT);
+            observe(probe, ProbeType.TCP, "", probe.streamAccepted ? ProbeResult.BUSY : ProbeResult.TIMEOUT);
         Entry entry = probe.entry;
         int missed = probe.relays.isEmpty() ? 1 : probe.relays.size() - probe.nacked.size();
         turn.health.unanswered(probe.purpose == Purpose.ROUTINE, missed, probe.refused);
@@ -328,37 +330,37 @@ final class Prober {
         }
         Probe probe = probes.get(ack.sequence());
         if (probe == null) return;
-        Path path = path(probe, from);
+        ProbeType path = path(probe, from);
         if (path == null) return;
         probes.remove(ack.sequence());
         turn.timers.cancel(new Timer.ProbeTimeout(ack.sequence()));
         Entry entry = probe.entry;
         entry.answeredNanos = turn.nowNanos;
         if (entry.silence != null) entry.silence.answered(turn.nowNanos);
-        turn.health.answered(probe.purpose == Purpose.ROUTINE, path == Path.DATAGRAM);
+        turn.health.answered(probe.purpose == Purpose.ROUTINE, path == ProbeType.UDP);
         // The member is alive; its refutation is on the way or lost. Check the suspicion again later, or it would never
         // end.
         if (probe.purpose == Purpose.VERIFY && entry.suspicion != null) suspicions.postpone(entry);
-        if (path == Path.DATAGRAM) {
+        if (path == ProbeType.UDP) {
             roundTrip.measured(turn.nowNanos - probe.startedNanos);
             entry.rttMicros = RoundTrip.smooth(entry.rttMicros, turn.nowNanos - probe.startedNanos);
-            turn.effects.add(new Membership.Effect.Measured(entry.member, turn.nowNanos - probe.startedNanos));
+            turn.effects.add(new Membership.Effect.RttMeasured(entry.member, turn.nowNanos - probe.startedNanos));
         }
         watchPaths(probe, path);
         probe.whenDone.accept(true);
-        if (path != Path.RELAY) sync.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
+        if (path != ProbeType.INDIRECT) sync.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 
-    private static @Nullable Path path(Probe probe, Route from) {
-        if (from.isStream()) return probe.streamAsked ? Path.STREAM : null;
-        if (from.address().equals(probe.target.address())) return Path.DATAGRAM;
-        return probe.relays.containsKey(from.address()) ? Path.RELAY : null;
+    private static @Nullable ProbeType path(Probe probe, Route from) {
+        if (from.isStream()) return probe.streamAsked ? ProbeType.TCP : null;
+        if (from.address().equals(probe.target.address())) return ProbeType.UDP;
+        return probe.relays.containsKey(from.address()) ? ProbeType.INDIRECT : null;
     }
 
     // A member that repeatedly answers on other paths but not by datagram is alive. The network between us is broken.
-    private void watchPaths(Probe probe, Path answered) {
+    private void watchPaths(Probe probe, ProbeType answered) {
         Entry entry = probe.entry;
-        if (answered == Path.DATAGRAM) {
+        if (answered == ProbeType.UDP) {
             if (entry.detours >= DETOURS_REPORTED) publishPath(probe, answered, true);
             entry.detours = 0;
         } else if (probe.directOver && entry.detours < DETOURS_REPORTED) {
@@ -367,12 +369,12 @@ final class Prober {
         }
     }
 
-    private void publishPath(Probe probe, Path answered, boolean restored) {
-        observe(probe, answered, "", Outcome.ACK);
+    private void publishPath(Probe probe, ProbeType answered, boolean restored) {
+        observe(probe, answered, "", ProbeResult.ACK);
         String note = restored ? "datagrams get through again" : "datagrams are not answered, other paths are";
         Evidence evidence = suspicions.evidence(probe.entry, probe.observations, note);
         probe.entry.remember(evidence);
-        turn.publish(new MembershipEvent.PathBroken(probe.entry.member, Path.DATAGRAM, restored, evidence));
+        turn.publish(new MembershipEvent.PathBroken(probe.entry.member, ProbeType.UDP, restored, evidence));
     }
 
     void onNack(Message.Nack nack, Route from) {
@@ -380,7 +382,7 @@ final class Prober {
         String relay = probe == null ? null : probe.relays.get(from.address());
         if (probe == null || relay == null) return;
         if (!probe.nacked.add(from.address())) return;
-        observe(probe, Path.RELAY, relay, Outcome.NACK);
+        observe(probe, ProbeType.INDIRECT, relay, ProbeResult.NACK);
         // Relays send a nack early on purpose. While some have not, the target may still answer through them.
         endIfHopeless(probe);
     }
@@ -392,7 +394,7 @@ final class Prober {
         Member self = turn.self.member;
         if (ping.target() != 0 && ping.target() != self.identityTag()) {
             // The ping was meant for an earlier process at this address. Send the identity of the present one.
-            turn.send(from, new Message.Known(self));
+            turn.send(from, new Message.MemberRecord(self));
             return;
         }
         int digest = turn.digest();
@@ -408,7 +410,11 @@ final class Prober {
                 roundTrip.timeoutNanos(0, turn.settings.minProbeTimeoutNanos(), turn.settings.maxProbeTimeoutNanos());
         relays.put(
                 ours,
-                new Relay(from, request.sequence(), request.address(), turn.nowNanos + turn.settings.probeNanos()));
+                new Relay(
+                        from,
+                        request.sequence(),
+                        request.address(),
+                        turn.nowNanos + turn.settings.probeIntervalNanos()));
         turn.send(request.address(), new Message.Ping(ours, request.target(), 0));
         turn.timers.set(new Timer.RelayNack(ours), turn.nowNanos + timeout * 4 / 5);
     }
@@ -418,7 +424,7 @@ final class Prober {
         if (relay != null) turn.send(relay.requester(), new Message.Nack(relay.theirSequence()));
     }
 
-    void onAccuse(Message.Accuse accuse, Route from) {
+    void onAccuse(Message.ConfirmRequest accuse, Route from) {
         Entry entry = turn.table.entry(accuse.name());
         if (entry == turn.self) {
             suspicions.accused(accuse.generation(), accuse.incarnation(), from);
@@ -427,7 +433,7 @@ final class Prober {
         if (entry == null || entry.member.generation() != accuse.generation()) return;
         if (entry.member.incarnation() > accuse.incarnation() || !entry.member.isLive()) {
             // Our record is newer: the member has refuted, or its failure is already known.
-            turn.send(from, new Message.Known(entry.member));
+            turn.send(from, new Message.MemberRecord(entry.member));
             return;
         }
         probe(entry, Purpose.CONFIRM, answered -> {

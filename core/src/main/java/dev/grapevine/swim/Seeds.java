@@ -79,7 +79,7 @@ final class Seeds {
     void contactAgain() {
         for (int i = 0; i < seeds.size(); i++) {
             seeds.get(i).answered = false;
-            turn.timers.set(new Timer.SeedDue(i), turn.nowNanos + turn.jittered(turn.settings.seedNanos()));
+            turn.timers.set(new Timer.SeedDue(i), turn.nowNanos + turn.jittered(turn.settings.seedRetryNanos()));
         }
     }
 
@@ -155,7 +155,7 @@ final class Seeds {
         // In a cluster, a missing seed may belong to another partition: ask at a falling rate. Alone, keep asking. The
         // first attempts come fast, since a packet may be lost, and a busy seed answers through other members.
         int doublings = Math.min(seed.attempts++ - SOON, turn.table.live() > 1 ? MAX_DOUBLINGS : ALONE_DOUBLINGS);
-        long wait = doublings < 0 ? turn.settings.seedNanos() / 4 : turn.settings.seedNanos() << doublings;
+        long wait = doublings < 0 ? turn.settings.seedRetryNanos() / 4 : turn.settings.seedRetryNanos() << doublings;
         turn.timers.set(new Timer.SeedDue(index), turn.nowNanos + turn.jittered(wait));
     }
 
@@ -177,7 +177,7 @@ final class Seeds {
             Address address = missing.remove(drawn);
             way.accept(address);
             // A stream may pass where datagrams are blocked.
-            if (seed.attempts >= SOON && !turn.settings.partial())
+            if (seed.attempts >= SOON && !turn.settings.partialView())
                 turn.effects.add(new Membership.Effect.SendByStream(
                         address,
                         -1,

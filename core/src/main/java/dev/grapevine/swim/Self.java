@@ -86,19 +86,19 @@ final class Self {
     }
 
     private void moveTo(Address address) {
-        Member next = turn.self.member.outbidding(turn.self.member.incarnation());
-        announce(next.at(address, next.incarnation()));
+        Member next = turn.self.member.supersede(turn.self.member.incarnation());
+        announce(next.withAddress(address, next.incarnation()));
     }
 
     /** Spreads a newer incarnation of this node. */
     void renew() {
-        announce(turn.self.member.outbidding(turn.self.member.incarnation()));
+        announce(turn.self.member.supersede(turn.self.member.incarnation()));
     }
 
     void announceLeave() {
         Member self = turn.self.member;
         long incarnation = Math.min(Member.MAX_INCARNATION, self.incarnation() + 1);
-        view.replace(turn.self, self.as(Status.LEFT, incarnation));
+        view.replace(turn.self, self.withStatus(Status.LEFT, incarnation));
         turn.spread(new Update.Left(self.name(), self.generation(), incarnation, self.name(), 0));
         turn.gossip();
     }
@@ -119,17 +119,18 @@ final class Self {
     private void letIn(long generation) {
         holder = null;
         Member self = turn.self.member;
-        if (generation > self.generation() && self.canBecome(generation, 0)) announce(self.reborn(generation));
+        if (generation > self.generation() && self.isPlausibleSuccessor(generation, 0))
+            announce(self.withGeneration(generation));
     }
 
     /** A claim about this node; {@code claim} is null if only identity and incarnation were given. */
     void claimed(long generation, long incarnation, Status status, @Nullable Member claim, Route from) {
         Member self = turn.self.member;
         if (self.status() == Status.LEFT) return; // this node is leaving and need not refute
-        if (!self.canBecome(generation, incarnation)) return;
+        if (!self.isPlausibleSuccessor(generation, incarnation)) return;
         Member other = claim == null || claim.address().equals(self.address()) ? null : claim; // maybe our own past
         if (generation < self.generation()) {
-            if (other != null) turn.send(from, new Message.Known(self));
+            if (other != null) turn.send(from, new Message.MemberRecord(self));
         } else if (generation > self.generation()) {
             // A bare name in an accusation proves nothing. After a leave, the name is free for this node.
             if (claim == null && status != Status.LEFT) return;
@@ -142,12 +143,12 @@ final class Self {
                     !turn.health.isRestrained() && (turn.health.sawPartition() || sawOtherSideFail(from.address()));
             if (!mutual && turn.health.staysOut(incarnation, status)) return;
             if (status == Status.SUSPECT || status == Status.FAILED && !mutual) turn.health.worse(1);
-            announce(turn.self.member.outbidding(incarnation));
+            announce(turn.self.member.supersede(incarnation));
             // Send the refutation to the accuser at once, ahead of gossip.
             turn.send(from, new Update.Alive(turn.self.member, 0));
         } else if (incarnation > self.incarnation() || incarnation == self.incarnation() && !sameClaim(claim, self)) {
             // The claim has our generation but differs from our row: it is from our own past, or from a cloned machine.
-            announce(self.outbidding(incarnation));
+            announce(self.supersede(incarnation));
             if (other != null) contest(other, from);
         }
     }
@@ -159,7 +160,7 @@ final class Self {
     /** Takes a generation above this one. */
     void outbid(long generation) {
         if (generation >= turn.self.member.generation() && generation < Member.MAX_GENERATION)
-            announce(turn.self.member.reborn(generation + 1));
+            announce(turn.self.member.withGeneration(generation + 1));
     }
 
     /**
@@ -171,7 +172,7 @@ final class Self {
      * about such members does not count, or sick nodes would excuse each other.
      */
     private boolean sawOtherSideFail(Address sender) {
-        long since = turn.epochMillis(turn.nowNanos - MUTUAL_PERIODS * turn.settings.probeNanos());
+        long since = turn.epochMillis(turn.nowNanos - MUTUAL_PERIODS * turn.settings.probeIntervalNanos());
         for (int i = 0; i < turn.table.size(); i++) {
             Member member = turn.table.member(i);
             ArrayDeque<Evidence> history = turn.table.history(i);
@@ -195,7 +196,7 @@ final class Self {
      * answer.
      */
     void contest(Member claim, Route from) {
-        turn.send(claim.address(), new Message.Duplicate(turn.self.member, ageMillis()));
+        turn.send(claim.address(), new Message.NameConflict(turn.self.member, ageMillis()));
         if (from.address().equals(claim.address())) report(claim, from);
     }
 
@@ -204,7 +205,7 @@ final class Self {
      * in.
      */
     void checkHolder() {
-        if (holder != null && turn.nowNanos - holderNanos > SILENT_PERIODS * turn.settings.probeNanos())
+        if (holder != null && turn.nowNanos - holderNanos > SILENT_PERIODS * turn.settings.probeIntervalNanos())
             letIn(holder.generation() + 1);
     }
 
@@ -226,23 +227,25 @@ final class Self {
             giveWay(other, from);
             return;
         }
-        turn.send(other.address(), new Message.Duplicate(turn.self.member, Math.max(ours, ageMillis + DECIDED_MILLIS)));
+        turn.send(
+                other.address(),
+                new Message.NameConflict(turn.self.member, Math.max(ours, ageMillis + DECIDED_MILLIS)));
         report(other, from);
     }
 
     private void report(Member loser, Route from) {
         if (loser.address().equals(reported)) return;
         reported = loser.address();
-        turn.publish(new MembershipEvent.Duplicate(turn.self.member, loser, false, from.address()));
+        turn.publish(new MembershipEvent.NameConflict(turn.self.member, loser, false, from.address()));
     }
 
     private void giveWay(Member winner, Route from) {
         Member self = turn.self.member;
         holder = winner;
         holderNanos = turn.nowNanos;
-        turn.publish(new MembershipEvent.Duplicate(winner, turn.self.member, true, from.address()));
+        turn.publish(new MembershipEvent.NameConflict(winner, turn.self.member, true, from.address()));
         if (!from.address().equals(winner.address()))
-            turn.send(winner.address(), new Message.Duplicate(turn.self.member, ageMillis()));
+            turn.send(winner.address(), new Message.NameConflict(turn.self.member, ageMillis()));
         List<Address> known = new ArrayList<>(List.of(winner.address()));
         for (Member member : turn.live(self.name())) if (known.size() < MAX_REMEMBERED) known.add(member.address());
         view.forgetAll("this node is outside: " + winner.address() + " has its name");

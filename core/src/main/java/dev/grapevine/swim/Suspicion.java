@@ -1,7 +1,7 @@
 package dev.grapevine.swim;
 
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
+import dev.grapevine.membership.ProbeResult;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,13 +47,13 @@ final class Suspicion {
 
     /** Adds this node's own observations and keeps the latest. */
     final void observed(List<Observation> more) {
-        if (!more.isEmpty()) gone = !found(more, Outcome.BUSY);
+        if (!more.isEmpty()) gone = !found(more, ProbeResult.BUSY);
         observations.addAll(more);
-        while (observations.size() > Message.Verdict.MAX_PROBES) observations.removeFirst();
+        while (observations.size() > Message.FailureReport.MAX_PROBES) observations.removeFirst();
     }
 
-    static boolean found(List<Observation> observations, Outcome outcome) {
-        for (Observation one : observations) if (one.outcome() == outcome) return true;
+    static boolean found(List<Observation> observations, ProbeResult outcome) {
+        for (Observation one : observations) if (one.result() == outcome) return true;
         return false;
     }
 

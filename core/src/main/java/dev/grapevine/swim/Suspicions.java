@@ -5,10 +5,10 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
+import dev.grapevine.membership.ProbeResult;
 import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.FailureReport;
 import dev.grapevine.swim.Message.Update;
-import dev.grapevine.swim.Message.Verdict;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -59,20 +59,20 @@ final class Suspicions {
             return;
         }
         List<String> others =
-                turn.health.isWell() && !Suspicion.found(observations, Outcome.BUSY) ? unsteady(entry) : List.of();
+                turn.health.isWell() && !Suspicion.found(observations, ProbeResult.BUSY) ? unsteady(entry) : List.of();
         Suspicion running = entry.suspicion;
         boolean isNew = running == null;
         if (running == null) running = begin(entry, member.incarnation(), turn.selfName(), observations, null, 0);
         else running.observed(observations);
         boolean alone = running.accuser().equals(turn.selfName());
         if (!others.isEmpty()) {
-            for (String other : others) running.confirm(other, Verdict.MAX_CONFIRMERS);
+            for (String other : others) running.confirm(other, FailureReport.MAX_CONFIRMERS);
             declareFailed(entry, running, "it answers too seldom: " + others.size() + " others found so of late");
             return;
         }
         // The operating system accepts connections also for a process that is busy or stopped, so this one is gone. A
         // forged refusal would need a random number that only the host has seen.
-        if (!alone && Suspicion.found(observations, Outcome.REFUSED) && turn.health.judgeInNanos() == 0) {
+        if (!alone && Suspicion.found(observations, ProbeResult.REFUSED) && turn.health.judgeInNanos() == 0) {
             declareFailed(entry, running, "its process is gone: the host refuses connections");
             return;
         }
@@ -82,7 +82,9 @@ final class Suspicions {
         turn.send(member.address(), turn.accusation(member)); // so that it can refute as soon as it runs
         // Other members probe at once, so that confirmations or a refutation take round trips, not probe periods.
         for (Member juror : turn.table.sample(turn.settings.confirmations() + 1, turn.self, entry, turn.random))
-            turn.send(juror.address(), new Message.Accuse(member.name(), member.generation(), member.incarnation()));
+            turn.send(
+                    juror.address(),
+                    new Message.ConfirmRequest(member.name(), member.generation(), member.incarnation()));
     }
 
     void onSuspect(Update.Suspect claim, Route from) {
@@ -92,7 +94,7 @@ final class Suspicions {
             return;
         }
         if (entry == null || !entry.member.isLive() || entry.member.generation() != claim.generation()) return;
-        suspect(entry, claim.incarnation(), claim.accuser(), claim.hops(), from);
+        suspect(entry, claim.incarnation(), claim.reporter(), claim.hops(), from);
     }
 
     /** Another node could not reach this node. */
@@ -108,7 +110,7 @@ final class Suspicions {
         if (running != null && member.incarnation() == incarnation) {
             if (!running.confirm(accuser, turn.settings.confirmations())) return;
             arm(entry, running);
-            turn.spread(new Update.Suspect(member.name(), member.generation(), incarnation, accuser, hops).further());
+            turn.spread(new Update.Suspect(member.name(), member.generation(), incarnation, accuser, hops).forwarded());
         } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
             begin(entry, incarnation, accuser, List.of(), from.address(), hops);
     }
@@ -119,11 +121,11 @@ final class Suspicions {
         if (row < 0) return true; // an unknown accuser counts
         return row != turn.self.row
                 && turn.table.member(row).status() == Status.ALIVE
-                && turn.nowNanos - turn.table.entry(row).refutedNanos > 10 * turn.settings.probeNanos();
+                && turn.nowNanos - turn.table.entry(row).refutedNanos > 10 * turn.settings.probeIntervalNanos();
     }
 
     private void remember(Entry accused, String accuser) {
-        long from = turn.nowNanos - UNSTEADY_PERIODS * turn.settings.probeNanos();
+        long from = turn.nowNanos - UNSTEADY_PERIODS * turn.settings.probeIntervalNanos();
         while (!accusations.isEmpty()
                 && (accusations.getFirst().atNanos() < from || accusations.size() >= MAX_ACCUSATIONS))
             accusations.removeFirst();
@@ -140,7 +142,7 @@ final class Suspicions {
         int live = turn.table.live();
         if (turn.health.isStorm() || live < UNSTEADY_MEMBERS || accusations.size() < UNSTEADY_ACCUSERS - 1)
             return List.of();
-        long from = turn.nowNanos - UNSTEADY_PERIODS * turn.settings.probeNanos();
+        long from = turn.nowNanos - UNSTEADY_PERIODS * turn.settings.probeIntervalNanos();
         List<String> accusers = new ArrayList<>();
         Set<Entry> accused = new HashSet<>(); // only counted
         for (Accusation one : accusations) {
@@ -162,14 +164,14 @@ final class Suspicions {
             int hops) {
         Member before = entry.member;
         remember(entry, accuser);
-        view.replace(entry, before.as(Status.SUSPECT, incarnation));
+        view.replace(entry, before.withStatus(Status.SUSPECT, incarnation));
         Suspicion suspicion = new Suspicion(accuser, turn.nowNanos, observations);
         entry.suspicion = suspicion;
         entry.learned = turn.learned(entry.learned.from(), hops);
         if (turn.health.isStorm()) suspicion.held = true;
         arm(entry, suspicion);
         view.changed(Kind.SUSPECTED, entry, before, evidence(entry, suspicion, toldBy, hops, cause(entry, accuser)));
-        turn.spread(new Update.Suspect(before.name(), before.generation(), incarnation, accuser, hops).further());
+        turn.spread(new Update.Suspect(before.name(), before.generation(), incarnation, accuser, hops).forwarded());
         if (!turn.health.isStorm()) turn.health.suspected(countRecent());
         return suspicion;
     }
@@ -201,10 +203,10 @@ final class Suspicions {
         int expected = Math.max(0, Math.min(turn.settings.confirmations(), members - 2));
         // Without anybody to confirm, the suspect would always get the shortest timeout.
         long min = turn.settings.minSuspicionNanos(members) * (expected == 0 ? 2 : 1);
-        long soon = suspicion.deadlineNanos(expected, min, min * turn.settings.suspicionStretch());
+        long soon = suspicion.deadlineNanos(expected, min, min * turn.settings.suspicionMaxMultiplier());
         return suspicion.gone
                 ? soon
-                : Math.max(soon, suspicion.startedNanos + BUSY_PERIODS * turn.settings.probeNanos());
+                : Math.max(soon, suspicion.startedNanos + BUSY_PERIODS * turn.settings.probeIntervalNanos());
     }
 
     void expire(String name) {
@@ -222,7 +224,7 @@ final class Suspicions {
 
     /** Checks a postponed suspicion again after about a probe period. */
     void postpone(Entry entry) {
-        checkIn(entry, turn.jittered(turn.settings.probeNanos()));
+        checkIn(entry, turn.jittered(turn.settings.probeIntervalNanos()));
     }
 
     /** The final probe of a postponed suspicion got no answer. */
@@ -256,14 +258,15 @@ final class Suspicions {
         List<String> confirmers = new ArrayList<>();
         if (!suspicion.accuser().equals(turn.selfName())) confirmers.add(suspicion.accuser());
         for (String confirmer : suspicion.confirmers())
-            if (!confirmer.equals(turn.selfName()) && confirmers.size() < Verdict.MAX_CONFIRMERS)
+            if (!confirmer.equals(turn.selfName()) && confirmers.size() < FailureReport.MAX_CONFIRMERS)
                 confirmers.add(confirmer);
-        List<Verdict.Probe> probes = new ArrayList<>();
+        List<FailureReport.Probe> probes = new ArrayList<>();
         for (Observation seen : suspicion.observations)
-            probes.add(new Verdict.Probe(seen.path(), seen.outcome(), seen.tookNanos() / 1_000_000));
+            probes.add(new FailureReport.Probe(seen.type(), seen.result(), seen.durationNanos() / 1_000_000));
         long silentMillis =
                 entry.answeredNanos < 0 ? 0 : Math.max(1, (turn.nowNanos - entry.answeredNanos) / 1_000_000);
-        Verdict verdict = new Verdict(turn.selfName(), confirmers, probes, turn.health.score(), silentMillis);
+        FailureReport verdict =
+                new FailureReport(turn.selfName(), confirmers, probes, turn.health.score(), silentMillis);
         fail(entry, before.incarnation(), evidence(entry, suspicion, null, 0, note));
         turn.spread(new Update.Failed(before.name(), before.generation(), before.incarnation(), verdict, 0));
     }
@@ -278,23 +281,23 @@ final class Suspicions {
         if (!entry.member.isOlderThan(claim.generation(), claim.incarnation(), Status.FAILED)) return;
         if (!entry.member.isLive()) {
             if (entry.member.status() == Status.FAILED) {
-                view.replace(entry, entry.member.as(Status.FAILED, claim.incarnation()));
-                turn.spread(claim.further());
+                view.replace(entry, entry.member.withStatus(Status.FAILED, claim.incarnation()));
+                turn.spread(claim.forwarded());
                 view.probeLater(entry);
             }
             return;
         }
         if (turn.health.isStorm()) {
             if (entry.suspicion == null)
-                begin(entry, claim.incarnation(), claim.verdict().judge(), List.of(), from.address(), claim.hops());
+                begin(entry, claim.incarnation(), claim.report().reporter(), List.of(), from.address(), claim.hops());
             return;
         }
-        if (!isConvincing(entry, claim.verdict())) {
-            suspect(entry, claim.incarnation(), claim.verdict().judge(), claim.hops(), from);
+        if (!isConvincing(entry, claim.report())) {
+            suspect(entry, claim.incarnation(), claim.report().reporter(), claim.hops(), from);
             return;
         }
         fail(entry, claim.incarnation(), reportedEvidence(entry.member, claim, from));
-        turn.spread(claim.further());
+        turn.spread(claim.forwarded());
     }
 
     /**
@@ -302,10 +305,10 @@ final class Suspicions {
      * and somebody who confirms the verdict. Other verdicts count as accusations: a firewall near the judge may refuse
      * its connections.
      */
-    private boolean isConvincing(Entry entry, Verdict verdict) {
+    private boolean isConvincing(Entry entry, FailureReport verdict) {
         Suspicion running = entry.suspicion;
         if (running != null && running.hasAccuser(turn.selfName())) return true;
-        if (!isReliable(verdict.judge())) return false;
+        if (!isReliable(verdict.reporter())) return false;
         if (turn.table.live() <= 3) return true; // nobody else could confirm it
         for (String confirmer : verdict.confirmers())
             if (confirmer.equals(turn.selfName()) || isReliable(confirmer)) return true;
@@ -314,35 +317,35 @@ final class Suspicions {
 
     private void fail(Entry entry, long incarnation, Evidence evidence) {
         Member before = entry.member;
-        view.replace(entry, before.as(Status.FAILED, incarnation));
+        view.replace(entry, before.withStatus(Status.FAILED, incarnation));
         entry.learned = turn.learned(entry.learned.from(), evidence.hops());
-        view.changed(Kind.FAILED, entry, before, evidence.as(Status.FAILED, incarnation));
+        view.changed(Kind.FAILED, entry, before, evidence.withStatus(Status.FAILED, incarnation));
         view.failed(entry);
     }
 
     private Evidence reportedEvidence(Member accused, Update.Failed claim, Route from) {
-        Verdict verdict = claim.verdict();
+        FailureReport verdict = claim.report();
         List<Observation> observations = new ArrayList<>();
-        for (Verdict.Probe probe : verdict.probes())
+        for (FailureReport.Probe probe : verdict.probes())
             observations.add(new Observation(
-                    verdict.judge(), probe.path(), "", probe.outcome(), -1, probe.tookMillis() * 1_000_000));
+                    verdict.reporter(), probe.type(), "", probe.result(), -1, probe.durationMillis() * 1_000_000));
         String silence = verdict.silentMillis() == 0
                 ? " without ever having heard from it"
                 : " after " + verdict.silentMillis() + " ms of silence";
-        String note = verdict.judge() + " declared it failed" + silence;
-        return view.evidence(accused, verdict.judge(), from.address(), claim.hops(), note)
-                .with(verdict.confirmers(), observations, verdict.localHealth());
+        String note = verdict.reporter() + " declared it failed" + silence;
+        return view.evidence(accused, verdict.reporter(), from.address(), claim.hops(), note)
+                .withProbes(verdict.confirmers(), observations, verdict.localHealth());
     }
 
     /** Evidence from this node's own probes of a member. */
     Evidence evidence(Entry entry, List<Observation> observations, String note) {
         return view.evidence(entry.member, turn.selfName(), null, 0, note)
-                .with(List.of(), observations, turn.health.score());
+                .withProbes(List.of(), observations, turn.health.score());
     }
 
     private Evidence evidence(Entry entry, Suspicion suspicion, @Nullable Address toldBy, int hops, String note) {
         return view.evidence(entry.member, suspicion.accuser(), toldBy, hops, note)
-                .with(suspicion.confirmers(), suspicion.observations, turn.health.score());
+                .withProbes(suspicion.confirmers(), suspicion.observations, turn.health.score());
     }
 
     // ---- failed members ----
@@ -352,9 +355,9 @@ final class Suspicions {
         Entry entry = turn.table.entry(name);
         if (entry == null || entry.member.status() != Status.FAILED) return;
         // At most one such probe per half period, however many members have failed.
-        long free = revivedNanos + turn.settings.probeNanos() / 2;
+        long free = revivedNanos + turn.settings.probeIntervalNanos() / 2;
         if (turn.nowNanos < free) {
-            turn.timers.set(new Timer.ReviveDue(name), free + turn.random.nextLong(turn.settings.probeNanos()));
+            turn.timers.set(new Timer.ReviveDue(name), free + turn.random.nextLong(turn.settings.probeIntervalNanos()));
             return;
         }
         revivedNanos = turn.nowNanos;
@@ -368,7 +371,7 @@ final class Suspicions {
     private int countRecent() {
         int begun = 0;
         for (Iterator<Accusation> latest = accusations.descendingIterator(); latest.hasNext(); begun++)
-            if (latest.next().atNanos() <= turn.nowNanos - turn.settings.stormNanos()) break;
+            if (latest.next().atNanos() <= turn.nowNanos - turn.settings.selfPreservationWindowNanos()) break;
         return begun;
     }
 
@@ -379,7 +382,9 @@ final class Suspicions {
         for (Entry entry : turn.table.entries(Status.SUSPECT)) {
             if (entry.suspicion == null || !entry.suspicion.held) continue;
             held++;
-            checkIn(entry, turn.random.nextLong(turn.settings.probeNanos())); // spreads the probes over a period
+            checkIn(
+                    entry,
+                    turn.random.nextLong(turn.settings.probeIntervalNanos())); // spreads the probes over a period
         }
         turn.health.stormEnded(held);
     }

@@ -39,24 +39,24 @@ final class Sync {
             onEqual();
             return;
         }
-        long gossip = turn.settings.gossipNanos();
+        long gossip = turn.settings.gossipIntervalNanos();
         long sinceSync = turn.nowNanos - startedNanos;
         // News on its way explains a difference. Wait until it should have arrived.
         long quiet = turn.nowNanos - turn.changedNanos;
         boolean now = isBehind()
                 ? quiet >= gossip / 4 && sinceSync >= gossip / 4
-                : sinceSync >= turn.settings.probeNanos() && quiet >= 2 * gossip && turn.queue.isEmpty();
-        if (now || sinceSync >= FORCED_SYNCS * turn.settings.probeNanos()) request(from);
+                : sinceSync >= turn.settings.probeIntervalNanos() && quiet >= 2 * gossip && turn.queue.isEmpty();
+        if (now || sinceSync >= FORCED_SYNCS * turn.settings.probeIntervalNanos()) request(from);
     }
 
     /** A failed member is back: compares tables at once, even while other news spreads. */
     void onReturn(Route returned) {
-        if (turn.nowNanos - startedNanos >= 2 * turn.settings.gossipNanos()) request(returned);
+        if (turn.nowNanos - startedNanos >= 2 * turn.settings.gossipIntervalNanos()) request(returned);
     }
 
     /** A member let this node in, which now lacks everything that the others share. */
     void joined(Route by) {
-        if (!isBehind() && !by.isStream()) turn.effects.add(new Membership.Effect.Differs(by.address()));
+        if (!isBehind() && !by.isStream()) turn.effects.add(new Membership.Effect.DigestMismatch(by.address()));
         checkSoon();
     }
 
@@ -66,7 +66,7 @@ final class Sync {
      */
     void checkSoon() {
         checks = CHECKS;
-        long dueNanos = turn.nowNanos + turn.jittered(turn.settings.gossipNanos() / 2);
+        long dueNanos = turn.nowNanos + turn.jittered(turn.settings.gossipIntervalNanos() / 2);
         if (dueNanos < turn.timers.deadlineNanos(new Timer.ProbeDue())) turn.timers.set(new Timer.ProbeDue(), dueNanos);
     }
 
@@ -74,7 +74,7 @@ final class Sync {
     long probeNanos() {
         if (checks == 0) return turn.health.probeNanos();
         checks--;
-        return turn.jittered(turn.settings.gossipNanos() / 2);
+        return turn.jittered(turn.settings.gossipIntervalNanos() / 2);
     }
 
     /** Whether this node is catching up. The other nodes then mostly know the members that it learns of. */
@@ -90,12 +90,13 @@ final class Sync {
     void request(Route to) {
         startedNanos = turn.nowNanos;
         int bits = Digests.bits(turn.table.size());
-        if (!turn.settings.partial()) turn.send(to, new Message.SyncRequest(bits, Digests.buckets(turn.table, bits)));
-        turn.effects.add(new Membership.Effect.Differs(to.address()));
+        if (!turn.settings.partialView())
+            turn.send(to, new Message.SyncRequest(bits, Digests.buckets(turn.table, bits)));
+        turn.effects.add(new Membership.Effect.DigestMismatch(to.address()));
     }
 
     void onRequest(Message.SyncRequest request, Route from) {
-        if (turn.nowNanos - servedSinceNanos >= turn.settings.gossipNanos()) {
+        if (turn.nowNanos - servedSinceNanos >= turn.settings.gossipIntervalNanos()) {
             servedSinceNanos = turn.nowNanos;
             served = 0;
         }
@@ -127,7 +128,7 @@ final class Sync {
         for (int row : inBucket(bucket, bits)) {
             Member member = turn.table.member(row);
             if (member.status() == Status.LEFT) continue;
-            turn.send(to, new Message.Known(member));
+            turn.send(to, new Message.MemberRecord(member));
             bytes += MessageFields.sizeBytes(member);
         }
         return bytes;
@@ -174,7 +175,7 @@ final class Sync {
             if (theirs) known[place] = true;
             // Only a peer that still lists a member needs to know that it left.
             boolean differs = theirs && summary.versions()[place] != turn.table.versionHash(row);
-            if (differs || !theirs && member.status() != Status.LEFT) turn.send(from, new Message.Known(member));
+            if (differs || !theirs && member.status() != Status.LEFT) turn.send(from, new Message.MemberRecord(member));
             if (differs && member.status() == Status.FAILED) prober.probe(turn.table.entry(row), Prober.Purpose.RETURN);
         }
         int wanted = 0;
@@ -194,12 +195,12 @@ final class Sync {
         for (int i = 0; i < turn.table.size() && budget > 0; i++) {
             Member member = turn.table.member(i);
             if (member.status() == Status.LEFT || Arrays.binarySearch(wanted, tag(i)) < 0) continue;
-            turn.send(from, new Message.Known(member));
+            turn.send(from, new Message.MemberRecord(member));
             budget -= MessageFields.sizeBytes(member);
         }
     }
 
-    void onKnown(Message.Known known, Route from) {
+    void onKnown(Message.MemberRecord known, Route from) {
         Member claim = known.member();
         int row = turn.table.row(claim.name());
         if (row == turn.self.row) {
@@ -210,7 +211,7 @@ final class Sync {
         if (ours != null && !ours.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) {
             // Our record is newer. Send it back, so that one exchange updates both sides.
             if (claim.isOlderThan(ours.generation(), ours.incarnation(), ours.status())
-                    && ours.versionHash() != claim.versionHash()) turn.send(from, new Message.Known(ours));
+                    && ours.versionHash() != claim.versionHash()) turn.send(from, new Message.MemberRecord(ours));
             if (claim.isLive() && ours.status() == Status.FAILED)
                 prober.probe(turn.table.entry(row), Prober.Purpose.RETURN);
             return;

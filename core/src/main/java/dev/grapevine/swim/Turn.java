@@ -48,7 +48,7 @@ final class Turn {
     Turn(MembershipSettings settings, Member self, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
-        gossipedNanos = gossipedBeforeNanos = -settings.gossipNanos();
+        gossipedNanos = gossipedBeforeNanos = -settings.gossipIntervalNanos();
         this.health = new Health(this);
         this.self = table.entry(table.add(self, learned));
     }
@@ -77,7 +77,7 @@ final class Turn {
     /** The digest in probes: the table's combined with the extra one. Never 0, which stands for none. */
     int digest() {
         int digest =
-                settings.partial() ? extraDigest : table.digest() ^ extraDigest; // neighbours hold different tables
+                settings.partialView() ? extraDigest : table.digest() ^ extraDigest; // neighbours hold different tables
         return digest == 0 ? 1 : digest;
     }
 
@@ -103,15 +103,15 @@ final class Turn {
      * news, a second one may begin in that time, so that a verdict need not wait because a suspicion has just left.
      */
     void spread(Update update) {
-        if (settings.partial()) {
+        if (settings.partialView()) {
             if (update instanceof Update.Alive(Member member, int hops) && member.equals(self.member))
-                for (Member neighbor : live(selfName())) send(neighbor.address(), new Message.Known(member));
+                for (Member neighbor : live(selfName())) send(neighbor.address(), new Message.MemberRecord(member));
             return; // only its neighbours need to know
         }
         queue.add(update);
         changedNanos = nowNanos;
         long lastNanos = queue.size() <= LITTLE ? gossipedBeforeNanos : gossipedNanos;
-        long dueNanos = Math.max(nowNanos, lastNanos + settings.gossipNanos());
+        long dueNanos = Math.max(nowNanos, lastNanos + settings.gossipIntervalNanos());
         if (timers.deadlineNanos(new Timer.GossipDue()) > dueNanos) timers.set(new Timer.GossipDue(), dueNanos);
     }
 
@@ -134,7 +134,7 @@ final class Turn {
         int packets = Math.min(MAX_PACKETS, 1 + queue.size() / UPDATES_PER_PACKET);
         for (Member target : table.sample(settings.gossipFanout(), self, null, random))
             effects.add(new Effect.Gossip(target.address(), packets));
-        timers.set(new Timer.GossipDue(), nowNanos + settings.gossipNanos());
+        timers.set(new Timer.GossipDue(), nowNanos + settings.gossipIntervalNanos());
     }
 
     /** A random time between half and one and a half of {@code nanos}, so that nodes do not fall into step. */

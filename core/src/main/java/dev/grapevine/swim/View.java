@@ -37,7 +37,7 @@ final class View {
         this.turn = turn;
         self = new Self(turn, this, seeds);
         order = new ProbeOrder(turn.table, turn.self.row);
-        neighbors = turn.settings.partial() ? new Neighbors(turn, this, seeds) : null;
+        neighbors = turn.settings.partialView() ? new Neighbors(turn, this, seeds) : null;
     }
 
     long version() {
@@ -53,7 +53,7 @@ final class View {
      */
     @Nullable
     Entry nextToProbe(boolean anybody) {
-        long period = turn.epochMillis(turn.nowNanos) * 1_000_000 / turn.settings.probeNanos();
+        long period = turn.epochMillis(turn.nowNanos) * 1_000_000 / turn.settings.probeIntervalNanos();
         int row;
         if (neighbors != null) row = order.inTurn(); // neighbours have no list in common
         else if (anybody || turn.settings.phiThreshold() == 0) row = order.next(period);
@@ -65,7 +65,7 @@ final class View {
     boolean learn(Member claim, int hops, Route from) {
         if (!learnQuietly(claim, hops, from)) return false;
         Member member = turn.table.member(claim.name());
-        if (member != null) turn.spread(new Update.Alive(member, hops).further());
+        if (member != null) turn.spread(new Update.Alive(member, hops).forwarded());
         return true;
     }
 
@@ -78,7 +78,7 @@ final class View {
         }
         if (row < 0) {
             if (claim.status() == Status.LEFT || hasDeparted(claim, from)) return false; // not worth a row
-            Member joined = claim.as(Status.ALIVE, claim.incarnation());
+            Member joined = claim.withStatus(Status.ALIVE, claim.incarnation());
             order.add(turn.table.add(joined, turn.learned(from.address(), hops)));
             version++;
             // No evidence is stored yet: the row can reproduce it.
@@ -98,7 +98,7 @@ final class View {
             entry.refutedNanos = turn.nowNanos;
             if (entry.silence != null) entry.silence.answered(turn.nowNanos);
         }
-        replace(entry, claim.as(Status.ALIVE, claim.incarnation()));
+        replace(entry, claim.withStatus(Status.ALIVE, claim.incarnation()));
         entry.learned = turn.learned(from.address(), hops);
         order.add(row);
         Kind kind = kindOfChange(before, entry.member);
@@ -116,7 +116,7 @@ final class View {
     private boolean hasDeparted(Member claim, Route from) {
         Member left = departed.get(claim.name());
         if (left == null || left.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) return false;
-        if (!from.isStream()) turn.send(from, new Message.Known(left));
+        if (!from.isStream()) turn.send(from, new Message.MemberRecord(left));
         return true;
     }
 
@@ -141,7 +141,7 @@ final class View {
     private void answerStaleIdentity(Member claim, Member holder, Route from) {
         if (from.address().equals(claim.address())
                 && holder.isLive()
-                && !holder.address().equals(claim.address())) turn.send(from, new Message.Known(holder));
+                && !holder.address().equals(claim.address())) turn.send(from, new Message.MemberRecord(holder));
     }
 
     /** Adds a member that had failed before this node knew of it, without an event. */
@@ -162,20 +162,21 @@ final class View {
         }
         if (entry == null || !entry.member.isOlderThan(left.generation(), left.incarnation(), Status.LEFT)) return;
         // For a newer generation this node knows only that it left. The old address no longer matters.
-        Member gone =
-                entry.member.generation() == left.generation() ? entry.member : entry.member.reborn(left.generation());
+        Member gone = entry.member.generation() == left.generation()
+                ? entry.member
+                : entry.member.withGeneration(left.generation());
         String note = left.by().equals(left.name()) ? "it said good-bye" : left.by() + " removed it";
         markLeft(entry, gone, left.incarnation(), left.by(), left.hops(), from.address(), note);
-        turn.spread(left.further());
+        turn.spread(left.forwarded());
     }
 
     private void markLeft(
             Entry entry, Member gone, long incarnation, String by, int hops, @Nullable Address toldBy, String note) {
         Member before = entry.member;
-        replace(entry, gone.as(Status.LEFT, incarnation));
+        replace(entry, gone.withStatus(Status.LEFT, incarnation));
         entry.learned = turn.learned(entry.learned.from(), hops);
         changed(Kind.LEFT, entry, before, evidence(entry.member, by, toldBy, hops, note));
-        turn.timers.set(new Timer.Forget(before.name()), turn.nowNanos + turn.settings.rememberLeftNanos());
+        turn.timers.set(new Timer.Forget(before.name()), turn.nowNanos + turn.settings.tombstoneTimeoutNanos());
     }
 
     /** Replaces a row and cancels the timers of its old state. */
@@ -209,7 +210,7 @@ final class View {
             String note = "it had failed before this node heard of it; " + learned.from() + " told so";
             return evidence(learned.atNanos(), member, "", learned.from(), learned.hops(), note);
         }
-        Member joined = member.as(Status.ALIVE, member.incarnation());
+        Member joined = member.withStatus(Status.ALIVE, member.incarnation());
         String note = learned.from() == null ? "this node itself" : "it joined";
         return evidence(learned.atNanos(), joined, member.name(), learned.from(), learned.hops(), note);
     }
@@ -249,7 +250,7 @@ final class View {
     void failed(Entry entry) {
         String name = entry.member.name();
         probeLater(entry);
-        turn.timers.set(new Timer.Forget(name), turn.nowNanos + turn.settings.forgetFailedNanos());
+        turn.timers.set(new Timer.Forget(name), turn.nowNanos + turn.settings.reapFailedAfterNanos());
         while (turn.table.failed() > MAX_FAILED) {
             Entry oldest =
                     Collections.min(turn.table.entries(Status.FAILED), Comparator.comparingLong(Entry::sinceNanos));
@@ -264,7 +265,7 @@ final class View {
      */
     void probeLater(Entry entry) {
         long age = turn.nowNanos - entry.sinceNanos();
-        long cluster = Math.max(turn.settings.probeNanos() / 2, Math.min(MAX_REVIVE_NANOS, age / 20));
+        long cluster = Math.max(turn.settings.probeIntervalNanos() / 2, Math.min(MAX_REVIVE_NANOS, age / 20));
         turn.timers.set(
                 new Timer.ReviveDue(entry.member.name()),
                 turn.nowNanos + turn.jittered(cluster * Math.max(1, turn.table.live())));
@@ -309,7 +310,7 @@ final class View {
 
     private void drop(Entry entry, String note) {
         Member before = entry.member;
-        Member member = before.isLive() ? before.as(Status.LEFT, before.incarnation()) : before; // gone for us
+        Member member = before.isLive() ? before.withStatus(Status.LEFT, before.incarnation()) : before; // gone for us
         turn.timers.cancel(new Timer.SuspicionEnd(member.name()));
         turn.timers.cancel(new Timer.ReviveDue(member.name()));
         turn.timers.cancel(new Timer.Forget(member.name()));
@@ -319,7 +320,6 @@ final class View {
         if (before.status() == Status.LEFT) departed.putLast(before.name(), before);
         if (departed.size() > MAX_DEPARTED) departed.pollFirstEntry();
         version++;
-        turn.publish(
-                new MemberChanged(Kind.FORGOTTEN, member, before, evidence(member, turn.selfName(), null, 0, note)));
+        turn.publish(new MemberChanged(Kind.REAPED, member, before, evidence(member, turn.selfName(), null, 0, note)));
     }
 }

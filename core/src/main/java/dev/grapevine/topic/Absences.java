@@ -87,7 +87,7 @@ final class Absences {
             absent.putIfAbsent(member.name(), new Absent(member.generation(), turn.nowNanos));
             return;
         }
-        if (kind == Kind.FORGOTTEN) absent.remove(member.name());
+        if (kind == Kind.REAPED) absent.remove(member.name());
         if (!member.isLive() || member.name().equals(turn.self)) return;
         Absent was = absent.remove(member.name());
         if (was != null && was.generation == member.generation()) remind(member, was.sinceNanos);

@@ -200,7 +200,7 @@ final class Contents implements Transfers.Owner {
 
     /** All peers known to have the content failed. Tries the publisher, the neighbours and random members. */
     private void requestFromOthers(ContentId id) {
-        List<Address> others = new ArrayList<>(turn.moment().sample(2));
+        List<Address> others = new ArrayList<>(turn.moment().samplePeers(2));
         others.addAll(turn.neighbors);
         for (Waiting one : fetching.getOrDefault(id, List.of())) {
             Member publisher = turn.moment().member(one.feed().source.origin());

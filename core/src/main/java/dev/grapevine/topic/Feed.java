@@ -93,7 +93,7 @@ final class Feed {
     /** How far best-effort messages may overtake one another. */
     static final int APART = AHEAD / 8;
 
-    final Source source;
+    final PublisherId source;
     final long key;
     boolean own; // this process publishes it
     final TreeMap<Long, Kept> kept = new TreeMap<>();
@@ -127,7 +127,7 @@ final class Feed {
     long countedTo; // counted as arrived or missed up to here
     long pushedTo; // newest pushed one; gaps before it were requested
 
-    Feed(Source source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
+    Feed(PublisherId source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
         this.sinceNanos = sinceNanos;
         this.source = source;
         key = source.key();
@@ -142,7 +142,7 @@ final class Feed {
     }
 
     boolean isOrdered() {
-        return source.guarantee() == Guarantee.ORDERED;
+        return source.guarantee() == Guarantee.FIFO;
     }
 
     // ---- received messages

@@ -42,7 +42,7 @@ final class Publishing {
     private final Contents contents;
     private final Store store;
     private final Tree tree;
-    private final Map<Source, Own> own = new LinkedHashMap<>(); // by topic and settings, for any generation
+    private final Map<PublisherId, Own> own = new LinkedHashMap<>(); // by topic and settings, for any generation
     private final Set<Own> busy = new LinkedHashSet<>(); // those with waiting messages
     // By source: its publisher wants a report once all is here up to that message.
     private final LinkedHashMap<Long, Long> inquired = new LinkedHashMap<>();
@@ -60,12 +60,13 @@ final class Publishing {
     void publish(long command, TopicCommand.Publish publish) {
         Guarantee guarantee = publish.guarantee();
         boolean reliable = guarantee.isReliable();
-        Source what = new Source(publish.topic(), turn.self, 0, guarantee, reliable ? publish.retentionMillis() : 0);
+        PublisherId what =
+                new PublisherId(publish.topic(), turn.self, 0, guarantee, reliable ? publish.retentionMillis() : 0);
         long bytes = publish.bytes().length;
         if (waiting >= MAX_WAITING || waiting > 0 && waitingBytes + bytes > MAX_WAITING_BYTES) {
             String reason = "topic " + what.topic() + " has " + waiting + " messages waiting (" + waitingBytes
                     + " bytes): publish again when earlier ones are accepted";
-            turn.effects.add(new Effect.Refuse<>(command, reason));
+            turn.effects.add(new Effect.Reject<>(command, reason));
             return;
         }
         Own of = own.get(what);
@@ -76,7 +77,7 @@ final class Publishing {
         waitingBytes += bytes;
     }
 
-    private Own open(Source what) {
+    private Own open(PublisherId what) {
         Own of = new Own(store.open(what.inLife(turn.generation), turn.nowNanos));
         own.put(what, of);
         return of;
@@ -104,7 +105,7 @@ final class Publishing {
         Address self = turn.moment().self().address();
         store.keep(feed, sequence, new Feed.Kept(bytes, id, 0, self, true, turn.nowNanos, turn.nowNanos));
         turn.published++;
-        turn.effects.add(new Effect.Answer<>(next.command, new TopicCommand.Published(feed.source, sequence)));
+        turn.effects.add(new Effect.Complete<>(next.command, new TopicCommand.Published(feed.source, sequence)));
         store.deliver(feed, sequence);
         tree.plan(feed);
         tree.spread(feed, sequence, null);
@@ -139,7 +140,7 @@ final class Publishing {
     /** Another process used this node's generation, or an earlier one a higher one. Later messages use the new generation. */
     void live(long generation) {
         turn.generation = Math.max(turn.generation + 1, generation);
-        for (Map.Entry<Source, Own> entry : List.copyOf(own.entrySet())) {
+        for (Map.Entry<PublisherId, Own> entry : List.copyOf(own.entrySet())) {
             Own before = entry.getValue();
             before.feed.own = false; // a copy of this process may continue it
             own.remove(entry.getKey());
@@ -159,18 +160,18 @@ final class Publishing {
 
     // ---- reports
 
-    void ask(long command, TopicCommand.Ask ask) {
-        Own of = own.get(ask.source().inLife(0));
-        if (of == null || !of.feed.source.equals(ask.source()) || !of.feed.kept.containsKey(ask.sequence())) {
-            turn.effects.add(new Effect.Refuse<>(command, "message " + ask.sequence() + " is not kept any more"));
+    void ask(long command, TopicCommand.CountDeliveries ask) {
+        Own of = own.get(ask.publisher().inLife(0));
+        if (of == null || !of.feed.source.equals(ask.publisher()) || !of.feed.kept.containsKey(ask.sequence())) {
+            turn.effects.add(new Effect.Reject<>(command, "message " + ask.sequence() + " is not kept any more"));
             return;
         }
         int have = 1;
         for (long low : of.reported.values()) if (low >= ask.sequence()) have++;
-        turn.effects.add(new Effect.Answer<>(command, new Delivery(ask.sequence(), have, turn.view)));
+        turn.effects.add(new Effect.Complete<>(command, new Delivery(ask.sequence(), have, turn.view)));
         if (have >= turn.view || turn.nowNanos < of.inquireNanos) return;
         of.inquireNanos = turn.nowNanos + turn.settings.retryNanos();
-        turn.effects.add(new Effect.SendToAll<>(new TopicMessage.Inquire(of.feed.key, ask.sequence())));
+        turn.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(of.feed.key, ask.sequence())));
     }
 
     void onInquiry(TopicMessage.Inquire inquiry) {

@@ -53,7 +53,7 @@ final class Pushes {
 
     void push(Feed feed, long sequence, Feed.Kept kept, Address to, boolean requested) {
         Feed.Link place = requested ? null : feed.linkOrNull(to);
-        Source source = place != null && place.isKnown() ? null : feed.source;
+        PublisherId source = place != null && place.isKnown() ? null : feed.source;
         int age = turn.ageMillis(kept.bornNanos - kept.sleptNanos);
         turn.send(to, new Payload(feed.key, source, sequence, kept.hops, age, requested, kept.bytes, kept.content));
         if (requested) return;
@@ -72,7 +72,7 @@ final class Pushes {
 
     // A stream repairs losses itself, so wait until even a slow one must have finished.
     private long streamNanos(Feed.Kept kept) {
-        return kept.bytes.length <= turn.moment().datagramBytes() ? 0 : 5_000_000_000L + kept.bytes.length * 4_000L;
+        return kept.bytes.length <= turn.moment().maxDatagramBytes() ? 0 : 5_000_000_000L + kept.bytes.length * 4_000L;
     }
 
     /** Sends the requested messages that are here, within the limit for one peer. */

@@ -345,7 +345,7 @@ final class Repairs {
     void sendTops(Address to, List<Feed> feeds) {
         List<Top> tops = new ArrayList<>();
         for (Feed feed : feeds) tops.add(new Top(feed.key, top(feed)));
-        turn.send(to, tops, Math.max(1, (turn.moment().datagramBytes() - 8) / 18), TopicMessage.Tops::new);
+        turn.send(to, tops, Math.max(1, (turn.moment().maxDatagramBytes() - 8) / 18), TopicMessage.Tops::new);
     }
 
     void onTop(Address from, Top theirs) {
@@ -393,7 +393,7 @@ final class Repairs {
 
     /** A peer no longer stores any messages up to {@code gone.last()}. */
     void onGone(Address from, Gone gone) {
-        Source source = gone.source();
+        PublisherId source = gone.source();
         long key = source.key();
         // An answer, so it did not wait while this node slept.
         long bornNanos = turn.nowNanos - gone.ageMillis() * 1_000_000L;

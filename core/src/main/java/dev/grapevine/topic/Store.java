@@ -30,7 +30,7 @@ final class Store {
      * Starts to store a source whose newest message was published at {@code bornNanos}. If there are too many sources,
      * the longest silent one is forgotten.
      */
-    Feed open(Source source, long bornNanos) {
+    Feed open(PublisherId source, long bornNanos) {
         if (turn.feeds.size() >= turn.settings.maxKeptBytes() / FEED_BYTES) {
             for (Feed oldest : turn.feeds.values()) {
                 if (oldest.own && !oldest.kept.isEmpty()) continue;

@@ -32,19 +32,19 @@ public sealed interface TopicCommand extends Command {
     }
 
     /** Identifies a published message on every node. */
-    record Published(Source source, long sequence) {}
+    record Published(PublisherId publisher, long sequence) {}
 
     /**
      * Asks how many members have a message of this node. Answered at once with a {@link Delivery}, and the members are
      * asked to report, so that a later answer counts them. Refused if this node no longer stores the message.
      */
-    record Ask(Source source, long sequence) implements TopicCommand {}
+    record CountDeliveries(PublisherId publisher, long sequence) implements TopicCommand {}
 
     /**
      * How many members have a message.
      *
-     * @param have members that have reported it, and this node
-     * @param view present number of members
+     * @param received members that have reported it, and this node
+     * @param members present number of members
      */
-    record Delivery(long sequence, int have, int view) {}
+    record Delivery(long sequence, int received, int members) {}
 }

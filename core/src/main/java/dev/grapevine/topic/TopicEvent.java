@@ -14,18 +14,18 @@ public sealed interface TopicEvent extends Event {
      * @param hops members that passed it on, 0 at its publisher
      * @param atNanos when it was delivered, nanoseconds since this node started
      */
-    record Delivered(Source source, long sequence, byte[] bytes, Address from, int hops, long atNanos)
+    record Delivered(PublisherId publisher, long sequence, byte[] bytes, Address from, int hops, long atNanos)
             implements TopicEvent {}
 
     /** Messages {@code first..last} will not arrive, since no member stores them any more. */
-    record Lost(Source source, long first, long last) implements TopicEvent {}
+    record Lost(PublisherId publisher, long first, long last) implements TopicEvent {}
 
     /**
      * This node was away for so long that the others no longer know which messages it missed.
      *
-     * @param awayNanos for how long, approximately
+     * @param outageNanos for how long, approximately
      */
-    record Missed(long awayNanos) implements TopicEvent {}
+    record Missed(long outageNanos) implements TopicEvent {}
 
     /**
      * The byte limit and the coverage target of {@link TopicAim} contradict each other, or no longer do.

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of the topic protocol. A numeric {@code source} is {@link Source#key()}. */
+/** The messages of the topic protocol. A numeric {@code source} is {@link PublisherId#key()}. */
 public sealed interface TopicMessage extends Encodable {
     /** Largest sequence; no publisher reaches it. */
     long MAX_SEQUENCE = 1L << 56;
@@ -44,7 +44,7 @@ public sealed interface TopicMessage extends Encodable {
      */
     record Payload(
             long key,
-            @Nullable Source source,
+            @Nullable PublisherId source,
             long sequence,
             int hops,
             int ageMillis,
@@ -55,14 +55,14 @@ public sealed interface TopicMessage extends Encodable {
         @Override
         public Payload fields(Fields f) {
             int flags = f.u8((asked ? 1 : 0) | (content == null ? 0 : 2) | (source == null ? 4 : 0), 0, 7);
-            Source from = source == null || (flags & 4) != 0 ? null : source.pass(f);
-            long passedKey = from == null ? f.i64(key) : f.reads() ? from.key() : key;
+            PublisherId from = source == null || (flags & 4) != 0 ? null : source.pass(f);
+            long passedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
             long passedSequence = f.varint(sequence, 1, MAX_SEQUENCE);
             int passedHops = f.varint(hops, 0, MAX_HOPS);
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
             ContentId large = (flags & 2) == 0 ? null : (content == null ? ContentId.NONE : content).pass(f);
             byte[] small = large == null ? f.bytes(bytes, MAX_BYTES) : bytes;
-            return f.reads()
+            return f.isReading()
                     ? new Payload(passedKey, from, passedSequence, passedHops, age, (flags & 1) != 0, small, large)
                     : this;
         }
@@ -83,12 +83,12 @@ public sealed interface TopicMessage extends Encodable {
         }
 
         @Override
-        public Held pass(Fields f) {
+        public Held visitFields(Fields f) {
             long key = f.i64(source);
             long last = f.varint(sequence, 1, MAX_SEQUENCE);
             int passedHops = f.varint(2 * hops + (before > 0 ? 1 : 0), 0, 2 * MAX_HOPS + 1);
             int more = passedHops % 2 == 0 ? 0 : f.varint(before, 0, (int) Math.min(MAX_ENTRIES, last - 1));
-            return f.reads() ? new Held(key, last, passedHops / 2, more) : this;
+            return f.isReading() ? new Held(key, last, passedHops / 2, more) : this;
         }
     }
 
@@ -104,7 +104,7 @@ public sealed interface TopicMessage extends Encodable {
     record Announce(Urgency urgency, List<Held> held) implements TopicMessage {
         @Override
         public Announce fields(Fields f) {
-            Urgency passed = f.one(urgency, Examples.URGENCIES);
+            Urgency passed = f.enumValue(urgency, Examples.URGENCIES);
             List<Held> all = f.list(held, MAX_ENTRIES, 10, new Held(0, 1, 0));
             long named = 0; // few bytes may announce many messages
             for (Held each : all) named += 1L + each.before();
@@ -139,15 +139,15 @@ public sealed interface TopicMessage extends Encodable {
     /** The sender has, or no longer needs, everything up to {@code low}, and also {@code others}, all above it. */
     record Acked(long source, long low, List<Long> others) implements Encodable {
         @Override
-        public Acked pass(Fields f) {
+        public Acked visitFields(Fields f) {
             long key = f.i64(source);
             long upTo = f.varint(low, 0, MAX_SEQUENCE);
             int count = f.count(others.size(), MAX_OTHERS, 1);
-            List<Long> passed = f.reads() ? new ArrayList<>(count) : others;
+            List<Long> passed = f.isReading() ? new ArrayList<>(count) : others;
             long last = upTo;
             for (int i = 0; i < count; i++) {
-                last += f.varint(f.reads() ? 1 : others.get(i) - last, 1, MAX_SEQUENCE - last);
-                if (f.reads()) passed.add(last);
+                last += f.varint(f.isReading() ? 1 : others.get(i) - last, 1, MAX_SEQUENCE - last);
+                if (f.isReading()) passed.add(last);
             }
             return new Acked(key, upTo, passed);
         }
@@ -179,7 +179,7 @@ public sealed interface TopicMessage extends Encodable {
     /** The sender has seen everything of {@code source} up to {@code top}. */
     record Top(long source, long top) implements Encodable {
         @Override
-        public Top pass(Fields f) {
+        public Top visitFields(Fields f) {
             return new Top(f.i64(source), f.varint(top, 0, MAX_SEQUENCE));
         }
     }
@@ -196,7 +196,7 @@ public sealed interface TopicMessage extends Encodable {
      * The sender no longer stores messages up to {@code last}. The newest of them was published {@code ageMillis} ago, or
      * up to {@code sleptMillis} earlier: a machine that had it may have slept since then.
      */
-    record Gone(Source source, long last, int ageMillis, int sleptMillis) implements TopicMessage {
+    record Gone(PublisherId source, long last, int ageMillis, int sleptMillis) implements TopicMessage {
         @Override
         public Gone fields(Fields f) {
             return new Gone(
@@ -227,14 +227,14 @@ public sealed interface TopicMessage extends Encodable {
     record Transfer(TransferMessage message) implements TopicMessage {
         @Override
         public Transfer fields(Fields f) {
-            return new Transfer(message.pass(f));
+            return new Transfer(message.visitFields(f));
         }
     }
 
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
-        private static final Source SOURCE = new Source("-", "-", 0, Guarantee.BEST_EFFORT, 0);
+        private static final PublisherId SOURCE = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
         private static final List<TopicMessage> ALL = List.of(
                 new Payload(0, SOURCE, 1, 0, 0, false, new byte[0], null),
                 new Announce(Urgency.LAZY, List.of()),
@@ -253,8 +253,8 @@ public sealed interface TopicMessage extends Encodable {
     TopicMessage fields(Fields f);
 
     @Override
-    default TopicMessage pass(Fields f) {
-        return f.kind(this, Examples.ALL).fields(f);
+    default TopicMessage visitFields(Fields f) {
+        return f.typeTag(this, Examples.ALL).fields(f);
     }
 
     /**
@@ -263,6 +263,6 @@ public sealed interface TopicMessage extends Encodable {
      * @throws MalformedPacketException if these bytes are no message
      */
     static TopicMessage decode(ByteBuffer from) {
-        return Examples.ALL.getFirst().pass(Fields.from(from));
+        return Examples.ALL.getFirst().visitFields(Fields.reader(from));
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.topic;
 
 /**
- * Settings of {@link Topics}.
+ * Settings of {@link TopicProtocol}.
  *
  * @param roundTripNanos a usual round trip between members, nanoseconds, {@code 1..10^10}; all timeouts are multiples
  *     of it

@@ -3,8 +3,8 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Timers;
-import dev.grapevine.protocol.Moment;
 import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.wire.Fields;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The common context of the parts of {@link Topics}: settings, timers, sources and peers, and the time and effects of
+ * The common context of the parts of {@link TopicProtocol}: settings, timers, sources and peers, and the time and effects of
  * the present input.
  */
 final class TopicTurn {
@@ -71,10 +71,10 @@ final class TopicTurn {
     long lost;
     long bytesSent;
 
-    private final Fields measure = Fields.measure();
+    private final Fields measure = Fields.sizer();
     private long wokeNanos = Long.MIN_VALUE / 2;
     private long waitedNanos;
-    private @Nullable Moment moment;
+    private @Nullable ProtocolContext moment;
 
     TopicTurn(String self, long generation, TopicSettings settings) {
         this.self = self;
@@ -82,7 +82,7 @@ final class TopicTurn {
         this.settings = settings;
     }
 
-    void begin(Moment moment, List<Effect<TopicMessage>> effects) {
+    void begin(ProtocolContext moment, List<Effect<TopicMessage>> effects) {
         this.moment = moment;
         this.effects = effects;
         nowNanos = moment.nowNanos();
@@ -99,13 +99,13 @@ final class TopicTurn {
         return nowNanos - ageMillis * 1_000_000L - (nowNanos - wokeNanos < WAKING_NANOS ? waitedNanos : 0);
     }
 
-    Moment moment() {
+    ProtocolContext moment() {
         if (moment == null) throw new IllegalStateException("no input is handled");
         return moment;
     }
 
     /** Whether only this process publishes there. The sources of an earlier process are treated like those of other nodes. */
-    boolean isOwn(Source source) {
+    boolean isOwn(PublisherId source) {
         return source.origin().equals(self) && source.generation() >= generation;
     }
 
@@ -157,12 +157,12 @@ final class TopicTurn {
         else controlSent++;
         bytesSent += size;
         boolean compares = message instanceof TopicMessage.Compare || message instanceof TopicMessage.Tops;
-        if (compares || size > moment().datagramBytes() || message instanceof TopicMessage.Transfer) {
+        if (compares || size > moment().maxDatagramBytes() || message instanceof TopicMessage.Transfer) {
             effects.add(new Effect.Send<>(to, message, !compares));
             return;
         }
         PeerLink link = peer(to);
-        if (link.outboxBytes + size > moment().datagramBytes()) flush(link); // a full packet need not wait
+        if (link.outboxBytes + size > moment().maxDatagramBytes()) flush(link); // a full packet need not wait
         if (link.outbox.isEmpty()) link.isFlow = isPushed && nowNanos < link.nextPacketNanos;
         link.put(message, size);
         if (!isPushed) link.nextPacketNanos = Math.min(link.nextPacketNanos, nowNanos);

@@ -2,7 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicTurn.Id;
@@ -27,7 +27,7 @@ final class Tree {
     private final Store store;
     private final Repairs repairs;
     private final Pushes pushes;
-    private Roster roster = Roster.EMPTY;
+    private MemberSnapshot roster = MemberSnapshot.EMPTY;
     private List<Member> live = List.of(); // in that roster
     private List<String> names = List.of(); // of these
     private int[][] links = {}; // between these
@@ -51,7 +51,7 @@ final class Tree {
         long sequence = payload.sequence();
         long bornNanos = turn.bornNanos(payload.ageMillis());
         Feed feed = turn.feeds.get(key);
-        Source source = feed == null ? payload.source() : feed.source;
+        PublisherId source = feed == null ? payload.source() : feed.source;
         if (source == null) { // forgotten; the answer names it
             turn.send(from, new TopicMessage.Want(key, sequence, sequence, false));
             return null;
@@ -91,7 +91,7 @@ final class Tree {
         if (!requested) {
             feed.pushedNanos = turn.nowNanos;
             // Small messages are late because of queues, and a longer wait for them would only cost time.
-            boolean byStream = payload.bytes().length > turn.moment().datagramBytes();
+            boolean byStream = payload.bytes().length > turn.moment().maxDatagramBytes();
             long waited = byStream && found != null ? Math.min(MAX_LAG_NANOS, turn.nowNanos - found.sinceNanos) : 0;
             feed.lagNanos = Math.max(waited, feed.lagNanos * 7 / 8);
         }
@@ -129,7 +129,7 @@ final class Tree {
     }
 
     /** The first message of a source has arrived. */
-    private Feed open(Source source, long sequence, long bornNanos, Address from) {
+    private Feed open(PublisherId source, long sequence, long bornNanos, Address from) {
         Feed feed = store.open(source, bornNanos);
         // The first best-effort message to arrive need not be the oldest. Slightly older ones may still come.
         if (!feed.isReliable()) {
@@ -147,7 +147,7 @@ final class Tree {
      */
     void plan(Feed feed) {
         if (feed.hasLinks() || !isPlanned()) return;
-        Roster now = turn.moment().rosterNow();
+        MemberSnapshot now = turn.moment().freshSnapshot();
         if (now != roster) {
             roster = now;
             live = now.members().stream().filter(Member::isLive).toList();

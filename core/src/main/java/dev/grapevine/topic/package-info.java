@@ -1,6 +1,6 @@
 /**
  * Topics: messages for all members over spanning trees, with a guarantee that the publisher chooses ({@link
- * dev.grapevine.core.Guarantee}). {@link dev.grapevine.topic.Topics} is the protocol, and {@link
+ * dev.grapevine.core.Guarantee}). {@link dev.grapevine.topic.TopicProtocol} is the protocol, and {@link
  * dev.grapevine.topic.TopicMessage} encodes its messages.
  */
 @NullMarked

@@ -34,8 +34,8 @@ public sealed interface TransferMessage extends Encodable {
     ContentId id();
 
     @Override
-    default TransferMessage pass(Fields f) {
-        TransferMessage message = f.kind(this, Examples.ALL);
+    default TransferMessage visitFields(Fields f) {
+        TransferMessage message = f.typeTag(this, Examples.ALL);
         ContentId id = message.id().pass(f);
         return switch (message) {
             case Ask ask -> {

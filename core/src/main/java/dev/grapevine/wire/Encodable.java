@@ -8,15 +8,15 @@ public interface Encodable {
      * Passes the fields of this message in their order on the wire. Returns this message, or the one that was read
      * instead.
      */
-    Encodable pass(Fields f);
+    Encodable visitFields(Fields f);
 
     /** The exact number of bytes that {@link #encode} writes. */
     default int sizeBytes() {
-        return Fields.measure().sizeOf(this);
+        return Fields.sizer().sizeOf(this);
     }
 
     /** Writes this message at the position of {@code into}, which has room for {@link #sizeBytes} bytes. */
     default void encode(ByteBuffer into) {
-        pass(Fields.to(into));
+        visitFields(Fields.writer(into));
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.wire.MalformedPacketException.Reason;
-import dev.grapevine.wire.ProcessSecret.Use;
+import dev.grapevine.wire.ProcessSecret.Purpose;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * sealed  0: 0x18 + flags   1..2: cluster tag   3: key id   4..9: salt   10..21: nonce   22..: AES-256-GCM(body), 12 bytes of tag
  * </pre>
  *
- * The flags are the {@link Purpose} (1, 2) and whether the body begins with an {@link Introduction} (4). The cluster
+ * The flags are the {@link Binding} (1, 2) and whether the body begins with an {@link Handshake} (4). The cluster
  * tag is the beginning of SHA-256(cluster name). The checksum covers the next four bytes of that hash, bytes 0 to 2 and
  * the body. The seal authenticates the whole hash, bytes 0 to 21, and eight bytes that are never sent. These eight
  * bytes bind the packet to its receiver or connection: without them nobody can open it.
@@ -34,22 +34,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Envelope {
     /** Bytes that a packet in clear adds to its body. */
-    public static final int CLEAR_BYTES = 7;
+    public static final int PLAINTEXT_OVERHEAD_BYTES = 7;
 
     /** Bytes that a sealed packet adds to its body. */
-    public static final int SEALED_BYTES = 34;
+    public static final int ENCRYPTED_OVERHEAD_BYTES = 34;
 
     /** Bytes that a seal adds after the body. */
-    public static final int SEAL_TRAILER_BYTES = 12;
+    public static final int TAG_BYTES = 12;
 
     /** To what a sealed packet is bound. */
-    public enum Purpose {
+    public enum Binding {
         /** To the identity of a member. */
         MEMBER,
         /** To nothing, since the sender does not know the identity at the address. Such a packet may be a replay. */
-        STRANGER,
+        UNBOUND,
         /** To the salt of the node whose packet this answers. */
-        ANSWER,
+        REPLY,
         /** To a place on one connection. */
         STREAM
     }
@@ -64,7 +64,7 @@ public final class Envelope {
     private static final int GREETING_HEADER = 3;
     private static final int NONCE_BYTES = 12;
     private static final int KEYS_KEPT = 256;
-    private static final Purpose[] PURPOSES = Purpose.values();
+    private static final Binding[] PURPOSES = Binding.values();
 
     /** The AES key derived for one salt. */
     private record SaltKey(KeyRing.Key of, long salt, SecretKey secret) {}
@@ -96,13 +96,13 @@ public final class Envelope {
         this.clusterTag = ByteBuffer.wrap(clusterHash).getShort();
         this.keys = keys;
         this.secret = new ProcessSecret(secret);
-        this.contentSeed = this.secret.of(Use.NONCE, -1, 0, 0);
+        this.contentSeed = this.secret.derive(Purpose.NONCE, -1, 0, 0);
         this.saltKeys = new SaltKey[keys == null ? 0 : KEYS_KEPT];
         renewSalt(0);
     }
 
     /** Whether packets are sealed. */
-    public boolean sealed() {
+    public boolean isEncrypted() {
         return keys != null;
     }
 
@@ -129,19 +129,19 @@ public final class Envelope {
 
     /** Bytes that the envelope adds to a body. */
     public int overheadBytes() {
-        return keys == null ? CLEAR_BYTES : SEALED_BYTES;
+        return keys == null ? PLAINTEXT_OVERHEAD_BYTES : ENCRYPTED_OVERHEAD_BYTES;
     }
 
     /** Bytes before a body. */
     public int headerBytes() {
-        return keys == null ? CLEAR_BYTES : SEALED_HEADER;
+        return keys == null ? PLAINTEXT_OVERHEAD_BYTES : SEALED_HEADER;
     }
 
     // ---- sending
 
     /** Uses a new salt. Receivers treat the next packets as those of a new sender, whatever counters they have seen. */
     public void renewSalt(long moment) {
-        salt = secret.of(Use.SALT, ++salts, moment, 0) >>> 16;
+        salt = secret.derive(Purpose.SALT, ++salts, moment, 0) >>> 16;
         counter = 0;
     }
 
@@ -152,28 +152,28 @@ public final class Envelope {
 
     /**
      * Moves the position of a heap buffer to where the caller must write the body. Then the caller calls {@link
-     * #close}.
+     * #finishPacket}.
      */
-    public void open(ByteBuffer packet) {
+    public void beginPacket(ByteBuffer packet) {
         packet.position(packet.position() + headerBytes());
     }
 
     /** Completes the packet that starts at {@code start}, bound to nothing and without an introduction. */
-    public void close(ByteBuffer packet, int start) {
-        close(packet, start, Purpose.MEMBER, false, 0, -1);
+    public void finishPacket(ByteBuffer packet, int start) {
+        finishPacket(packet, start, Binding.MEMBER, false, 0, -1);
     }
 
     /**
      * Completes the packet that starts at {@code start} and whose body ends at the position, and moves the position to
      * its end.
      *
-     * @param introduced whether the body begins with an {@link Introduction}
+     * @param introduced whether the body begins with an {@link Handshake}
      * @param bond what the receiver must pass to {@link #body(ByteBuffer, long)}; ignored in clear
      * @param keyId of the key to seal with; if there is no such key, the one in use
      */
-    public void close(ByteBuffer packet, int start, Purpose purpose, boolean introduced, long bond, int keyId) {
+    public void finishPacket(ByteBuffer packet, int start, Binding binding, boolean introduced, long bond, int keyId) {
         KeyRing ring = keys;
-        int first = VERSION | purpose.ordinal() | (introduced ? INTRODUCED : 0);
+        int first = VERSION | binding.ordinal() | (introduced ? INTRODUCED : 0);
         packet.put(start, (byte) (ring == null ? first : first | SEALED)).putShort(start + 1, clusterTag);
         if (ring == null) packet.putInt(start + CHECKSUM_AT, checksum(packet, start, packet.position()));
         else seal(packet, start, ring.keyFor(keyId), bond);
@@ -191,7 +191,7 @@ public final class Envelope {
         long content = Hash.of(contentSeed, bytes, at, length);
         packet.put(start + 3, (byte) key.id()).putShort(start + SALT_AT, (short) (salt >>> 32));
         packet.putInt(start + SALT_AT + 2, (int) salt).putInt(start + COUNTER_AT, counter);
-        packet.putLong(start + COUNTER_AT + 4, secret.of(Use.NONCE, counter, bond, content));
+        packet.putLong(start + COUNTER_AT + 4, secret.derive(Purpose.NONCE, counter, bond, content));
         try {
             Cipher gcm = cipher(Cipher.ENCRYPT_MODE, key, packet, start, bond);
             packet.position(body + gcm.doFinal(bytes, at, length, bytes, at));
@@ -207,30 +207,31 @@ public final class Envelope {
      *
      * @throws MalformedPacketException if it belongs to another cluster or has other protection
      */
-    public Purpose purpose(ByteBuffer packet) {
-        Purpose purpose = start(packet);
-        if (keys != null) Wire.need(packet, SEALED_BYTES);
-        return purpose;
+    public Binding binding(ByteBuffer packet) {
+        Binding binding = start(packet);
+        if (keys != null) Wire.require(packet, ENCRYPTED_OVERHEAD_BYTES);
+        return binding;
     }
 
-    private Purpose start(ByteBuffer packet) {
+    private Binding start(ByteBuffer packet) {
         int start = packet.position();
-        Wire.need(packet, CLEAR_BYTES);
+        Wire.require(packet, PLAINTEXT_OVERHEAD_BYTES);
         int first = packet.get(start);
         if ((first & 0xF0) != VERSION) throw new MalformedPacketException(Reason.UNKNOWN_VERSION, start);
         if (packet.getShort(start + 1) != clusterTag)
             throw new MalformedPacketException(Reason.OTHER_CLUSTER, start + 1);
-        if ((first & SEALED) == 0 != (keys == null)) throw new MalformedPacketException(Reason.WRONG_PROTECTION, start);
+        if ((first & SEALED) == 0 != (keys == null))
+            throw new MalformedPacketException(Reason.ENCRYPTION_MISMATCH, start);
         return PURPOSES[first & 3];
     }
 
     /** Whether a packet claims this purpose. The packet need not be valid. */
-    public static boolean claims(ByteBuffer packet, Purpose purpose) {
-        return (packet.get(packet.position()) & 3) == purpose.ordinal();
+    public static boolean claimsBinding(ByteBuffer packet, Binding binding) {
+        return (packet.get(packet.position()) & 3) == binding.ordinal();
     }
 
-    /** Whether the body begins with an {@link Introduction}. */
-    public boolean isIntroduced(ByteBuffer packet) {
+    /** Whether the body begins with an {@link Handshake}. */
+    public boolean hasHandshake(ByteBuffer packet) {
         return (packet.get(packet.position()) & INTRODUCED) != 0;
     }
 
@@ -250,7 +251,7 @@ public final class Envelope {
     }
 
     /** A 64-bit number that identifies the sealed packet at {@code start}. */
-    public long number(ByteBuffer packet, int start) {
+    public long packetId(ByteBuffer packet, int start) {
         return Hash.join(packet.getLong(start + SALT_AT), packet.getLong(start + COUNTER_AT + 2));
     }
 
@@ -267,7 +268,7 @@ public final class Envelope {
      * @throws MalformedPacketException if the packet is damaged, forged, from another cluster, or has other protection
      */
     public ByteBuffer body(ByteBuffer packet, long bond) {
-        purpose(packet);
+        binding(packet);
         KeyRing ring = keys;
         return ring == null ? clearBody(packet) : unseal(packet, ring, bond);
     }
@@ -276,9 +277,10 @@ public final class Envelope {
         int start = packet.position();
         if (packet.getInt(start + CHECKSUM_AT) != checksum(packet, start, packet.limit()))
             throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_AT);
-        if (!packet.hasArray()) return packet.slice(start + CLEAR_BYTES, packet.remaining() - CLEAR_BYTES);
+        if (!packet.hasArray())
+            return packet.slice(start + PLAINTEXT_OVERHEAD_BYTES, packet.remaining() - PLAINTEXT_OVERHEAD_BYTES);
         int at = packet.arrayOffset() + start;
-        return viewOf(packet.array()).limit(at + packet.remaining()).position(at + CLEAR_BYTES);
+        return viewOf(packet.array()).limit(at + packet.remaining()).position(at + PLAINTEXT_OVERHEAD_BYTES);
     }
 
     @SuppressWarnings("ReferenceEquality") // the identity of the array matters, not its contents
@@ -292,10 +294,13 @@ public final class Envelope {
         crc.update(clusterHash, 4, 4);
         if (packet.hasArray()) {
             crc.update(packet.array(), packet.arrayOffset() + start, CHECKSUM_AT);
-            crc.update(packet.array(), packet.arrayOffset() + start + CLEAR_BYTES, end - start - CLEAR_BYTES);
+            crc.update(
+                    packet.array(),
+                    packet.arrayOffset() + start + PLAINTEXT_OVERHEAD_BYTES,
+                    end - start - PLAINTEXT_OVERHEAD_BYTES);
         } else {
             crc.update(packet.slice(start, CHECKSUM_AT));
-            crc.update(packet.slice(start + CLEAR_BYTES, end - start - CLEAR_BYTES));
+            crc.update(packet.slice(start + PLAINTEXT_OVERHEAD_BYTES, end - start - PLAINTEXT_OVERHEAD_BYTES));
         }
         return (int) crc.getValue();
     }
@@ -309,9 +314,9 @@ public final class Envelope {
             if (key.id() != id) continue;
             known = true;
             if (unseal(packet, start, length, key, bond))
-                return openedView.limit(length - SEAL_TRAILER_BYTES).position(0);
+                return openedView.limit(length - TAG_BYTES).position(0);
         }
-        throw new MalformedPacketException(known ? Reason.BAD_SEAL : Reason.UNKNOWN_KEY, start + 3);
+        throw new MalformedPacketException(known ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
     }
 
     private boolean unseal(ByteBuffer packet, int start, int length, KeyRing.Key key, long bond) {
@@ -341,19 +346,19 @@ public final class Envelope {
      * The first message on an accepted connection: the start of a packet, a new number (8 bytes), and the ids of the
      * keys.
      */
-    public byte[] greeting(long number) {
+    public byte[] hello(long number) {
         List<Integer> ids = keyIds();
-        ByteBuffer greeting = ByteBuffer.allocate(GREETING_HEADER + 8 + ids.size());
-        greeting.put((byte) (VERSION | SEALED | Purpose.STREAM.ordinal())).putShort(clusterTag);
-        greeting.putLong(number);
-        for (int id : ids) greeting.put((byte) id);
-        return greeting.array();
+        ByteBuffer hello = ByteBuffer.allocate(GREETING_HEADER + 8 + ids.size());
+        hello.put((byte) (VERSION | SEALED | Binding.STREAM.ordinal())).putShort(clusterTag);
+        hello.putLong(number);
+        for (int id : ids) hello.put((byte) id);
+        return hello.array();
     }
 
     /** Reads the number in a greeting. The ids of the keys remain in the buffer. */
-    public long greeted(ByteBuffer greeting) {
-        start(greeting);
-        return Wire.i64(greeting.position(greeting.position() + GREETING_HEADER));
+    public long readHello(ByteBuffer hello) {
+        start(hello);
+        return Wire.i64(hello.position(hello.position() + GREETING_HEADER));
     }
 
     // ---- both
@@ -366,7 +371,7 @@ public final class Envelope {
         if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
         packet.get(start + COUNTER_AT, nonce);
         long salt = packet.getLong(start + SALT_AT) >>> 16;
-        gcm.init(mode, keyOf(key, salt), new GCMParameterSpec(SEAL_TRAILER_BYTES * 8, nonce));
+        gcm.init(mode, keyOf(key, salt), new GCMParameterSpec(TAG_BYTES * 8, nonce));
         gcm.updateAAD(clusterHash);
         packet.get(start, header, 0, SEALED_HEADER);
         ByteBuffer.wrap(header).putLong(SEALED_HEADER, bond);

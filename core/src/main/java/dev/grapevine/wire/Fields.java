@@ -30,22 +30,22 @@ public abstract sealed class Fields {
     private @Nullable List<Object> read; // by number
 
     /** Reads. */
-    public static Fields from(ByteBuffer from) {
+    public static Fields reader(ByteBuffer from) {
         return new Reading(from);
     }
 
     /** Writes to a buffer with enough room. */
-    public static Fields to(ByteBuffer to) {
+    public static Fields writer(ByteBuffer to) {
         return new Writing(to, false);
     }
 
-    /** Writes to a buffer that grows, see {@link #done}. */
-    public static Fields growing() {
+    /** Writes to a buffer that grows, see {@link #toByteArray}. */
+    public static Fields growingWriter() {
         return new Writing(ByteBuffer.allocate(FIRST_BYTES), true);
     }
 
     /** Only counts, see {@link #sizeBytes}. */
-    public static Fields measure() {
+    public static Fields sizer() {
         return new Writing(null, false);
     }
 
@@ -53,12 +53,12 @@ public abstract sealed class Fields {
     public int sizeOf(Encodable message) {
         int before = sizeBytes();
         known = null;
-        message.pass(this);
+        message.visitFields(this);
         return sizeBytes() - before;
     }
 
     /** Whether this reads. */
-    public abstract boolean reads();
+    public abstract boolean isReading();
 
     /** The size of all fields so far if this only counts them; if it reads, of everything that there was to read. */
     public abstract int sizeBytes();
@@ -66,12 +66,12 @@ public abstract sealed class Fields {
     // ---- what was written to the growing buffer
 
     /** A copy of all bytes. */
-    public byte[] done() {
+    public byte[] toByteArray() {
         return Arrays.copyOf(out(0).array(), position());
     }
 
     /** All bytes without a copy, valid until the next change. */
-    public ByteBuffer written() {
+    public ByteBuffer asByteBuffer() {
         return ByteBuffer.wrap(out(0).array(), 0, position());
     }
 
@@ -93,13 +93,13 @@ public abstract sealed class Fields {
         return out(0).position();
     }
 
-    /** How many values have a number so far, see {@link #once}. */
-    public int known() {
+    /** How many values have a number so far, see {@link #interned}. */
+    public int internedCount() {
         return known == null ? 0 : known.size();
     }
 
     /** Removes everything that was written after these two numbers were read. */
-    public void cut(int position, int knownBefore) {
+    public void truncate(int position, int knownBefore) {
         out(0).position(position);
         while (known != null && known.size() > knownBefore) known.pollLastEntry();
     }
@@ -116,20 +116,20 @@ public abstract sealed class Fields {
     // ---- checks
 
     /** What a reader throws for bad bytes before its position. */
-    public MalformedPacketException bad(Reason reason) {
+    public MalformedPacketException malformed(Reason reason) {
         return new MalformedPacketException(reason, 0);
     }
 
     /** Refuses what was read if it does not fit together. */
     public void check(boolean fits) {
-        if (!fits && reads()) throw bad(Reason.BAD_VALUE);
+        if (!fits && isReading()) throw malformed(Reason.BAD_VALUE);
     }
 
     /** Refuses bytes that end before {@code bytes} more. Called before memory is taken for them. */
-    public void need(long bytes) {}
+    public void require(long bytes) {}
 
     /** Whether more fields follow at the end of a message. */
-    public boolean more(boolean value) {
+    public boolean hasMore(boolean value) {
         return value;
     }
 
@@ -149,7 +149,7 @@ public abstract sealed class Fields {
     }
 
     /** The place of a constant, one byte. */
-    public <E extends Enum<E>> E one(E value, List<E> all) {
+    public <E extends Enum<E>> E enumValue(E value, List<E> all) {
         return all.get(u8(value.ordinal(), 0, all.size() - 1));
     }
 
@@ -198,7 +198,7 @@ public abstract sealed class Fields {
     // ---- texts, bytes and addresses
 
     /** A text after its length in bytes. */
-    public abstract String text(String value, int minBytes, int maxBytes);
+    public abstract String string(String value, int minBytes, int maxBytes);
 
     /** Bytes after their number. */
     public byte[] bytes(byte[] value, int maxBytes) {
@@ -209,7 +209,7 @@ public abstract sealed class Fields {
     public abstract byte[] raw(byte[] value, int length);
 
     /** The bytes between position and limit, which stay there. */
-    public void rest(ByteBuffer value) {
+    public void copyRemaining(ByteBuffer value) {
         int length = value.remaining();
         ByteBuffer out = out(length);
         out.put(out.position(), value, value.position(), length).position(out.position() + length);
@@ -230,14 +230,14 @@ public abstract sealed class Fields {
     /** The number of values that follow, each of {@code leastBytes} or more. */
     public int count(int value, int max, int leastBytes) {
         int count = varint(value, 0, max);
-        need((long) count * leastBytes);
+        require((long) count * leastBytes);
         return count;
     }
 
     /** Four bytes for each number. */
     public int[] ints(int[] values, int count) {
-        need(4L * count);
-        int[] passed = !reads() ? values : new int[count];
+        require(4L * count);
+        int[] passed = !isReading() ? values : new int[count];
         for (int i = 0; i < count; i++) passed[i] = i32(passed[i]);
         return passed;
     }
@@ -245,7 +245,7 @@ public abstract sealed class Fields {
     /** Their number, and six bytes for each. */
     public long[] ids(long[] values, int max) {
         int count = count(values.length, max, 6);
-        long[] passed = !reads() ? values : new long[count];
+        long[] passed = !isReading() ? values : new long[count];
         for (int i = 0; i < count; i++) passed[i] = u48(passed[i]);
         return passed;
     }
@@ -253,15 +253,15 @@ public abstract sealed class Fields {
     /** Their number, and eight bytes for each. */
     public long[] longs(long[] values, int max) {
         int count = count(values.length, max, 8);
-        long[] passed = !reads() ? values : new long[count];
+        long[] passed = !isReading() ? values : new long[count];
         for (int i = 0; i < count; i++) passed[i] = i64(passed[i]);
         return passed;
     }
 
     /** A value that travels in full once, and later by its number. */
     @SuppressWarnings("unchecked") // the numbers of one message stand for values of one type
-    public <T> T once(T value, UnaryOperator<T> fully) {
-        if (reads()) {
+    public <T> T interned(T value, UnaryOperator<T> fully) {
+        if (isReading()) {
             if (read == null) read = new ArrayList<>(2);
             int number = varint(0, 0, read.size());
             if (number < read.size()) return (T) read.get(number);
@@ -277,20 +277,20 @@ public abstract sealed class Fields {
     }
 
     /** A list of a length that is known at its end. */
-    public <T> List<T> open(List<T> values, T example, UnaryOperator<T> each) {
+    public <T> List<T> terminatedList(List<T> values, T example, UnaryOperator<T> each) {
         List<T> passed = new ArrayList<>();
         while (flag(passed.size() < values.size()))
-            passed.add(each.apply(!reads() ? values.get(passed.size()) : example));
+            passed.add(each.apply(!isReading() ? values.get(passed.size()) : example));
         return passed;
     }
 
     /** A list, with {@code each} for one value; {@code example} is passed to it when this reads. */
     public <T> List<T> list(List<T> values, int max, int leastBytes, T example, BiFunction<T, Fields, T> each) {
         int count = count(values.size(), max, leastBytes);
-        List<T> passed = !reads() ? values : new ArrayList<>(count);
+        List<T> passed = !isReading() ? values : new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            T next = each.apply(!reads() ? values.get(i) : example, this);
-            if (reads()) passed.add(next);
+            T next = each.apply(!isReading() ? values.get(i) : example, this);
+            if (isReading()) passed.add(next);
         }
         return passed;
     }
@@ -299,43 +299,43 @@ public abstract sealed class Fields {
     @SuppressWarnings("unchecked") // a value returns one of its own type
     public <T extends Encodable> List<T> list(List<T> values, int max, int leastBytes, T example) {
         int count = count(values.size(), max, leastBytes);
-        if (!reads()) {
-            for (int i = 0; i < count; i++) values.get(i).pass(this);
+        if (!isReading()) {
+            for (int i = 0; i < count; i++) values.get(i).visitFields(this);
             return values;
         }
         List<T> read = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) read.add((T) example.pass(this));
+        for (int i = 0; i < count; i++) read.add((T) example.visitFields(this));
         return read;
     }
 
     /** A list whose values depend on the one before; the first one follows the {@code example}. */
-    public <T> List<T> chain(List<T> values, int max, int leastBytes, T example, BinaryOperator<T> each) {
+    public <T> List<T> deltaList(List<T> values, int max, int leastBytes, T example, BinaryOperator<T> each) {
         int count = count(values.size(), max, leastBytes);
-        List<T> passed = !reads() ? values : new ArrayList<>(count);
+        List<T> passed = !isReading() ? values : new ArrayList<>(count);
         T before = example;
         for (int i = 0; i < count; i++) {
-            T next = each.apply(!reads() ? values.get(i) : example, before);
-            if (reads()) passed.add(next);
-            before = !reads() ? values.get(i) : next;
+            T next = each.apply(!isReading() ? values.get(i) : example, before);
+            if (isReading()) passed.add(next);
+            before = !isReading() ? values.get(i) : next;
         }
         return passed;
     }
 
     /** Texts by key, in ascending order of the keys, so that equal maps have equal bytes. No key is empty. */
-    public Map<String, String> texts(Map<String, String> values, int max, int maxBytes) {
+    public Map<String, String> stringMap(Map<String, String> values, int max, int maxBytes) {
         int count = count(values.size(), max, 2);
-        if (!reads()) {
+        if (!isReading()) {
             for (Map.Entry<String, String> each : values.entrySet()) {
-                text(each.getKey(), 1, maxBytes);
-                text(each.getValue(), 0, maxBytes);
+                string(each.getKey(), 1, maxBytes);
+                string(each.getValue(), 0, maxBytes);
             }
             return values;
         }
         TreeMap<String, String> read = new TreeMap<>();
         for (int i = 0; i < count; i++) {
-            String key = text("", 1, maxBytes);
+            String key = string("", 1, maxBytes);
             check(read.isEmpty() || read.lastKey().compareTo(key) < 0);
-            read.put(key, text("", 0, maxBytes));
+            read.put(key, string("", 0, maxBytes));
         }
         return read;
     }
@@ -344,14 +344,14 @@ public abstract sealed class Fields {
      * The class of a value: its place among the examples, counted from 1. Returns the value, or the example of what
      * follows. The caller passes the fields of that.
      */
-    public <T> T kind(T value, List<? extends T> examples) {
-        if (reads()) return examples.get(u8(1, 1, examples.size()) - 1);
-        u8(kindOf(value, examples));
+    public <T> T typeTag(T value, List<? extends T> examples) {
+        if (isReading()) return examples.get(u8(1, 1, examples.size()) - 1);
+        u8(typeTagOf(value, examples));
         return value;
     }
 
     /** The place of the value's class among the examples, counted from 1. */
-    public static int kindOf(Object value, List<?> examples) {
+    public static int typeTagOf(Object value, List<?> examples) {
         int kind = 0;
         while (examples.get(kind).getClass() != value.getClass()) kind++;
         return kind + 1;
@@ -367,7 +367,7 @@ public abstract sealed class Fields {
         }
 
         @Override
-        public boolean reads() {
+        public boolean isReading() {
             return true;
         }
 
@@ -377,17 +377,17 @@ public abstract sealed class Fields {
         }
 
         @Override
-        public MalformedPacketException bad(Reason reason) {
+        public MalformedPacketException malformed(Reason reason) {
             return new MalformedPacketException(reason, from.position());
         }
 
         @Override
-        public void need(long bytes) {
-            Wire.need(from, bytes);
+        public void require(long bytes) {
+            Wire.require(from, bytes);
         }
 
         @Override
-        public boolean more(boolean value) {
+        public boolean hasMore(boolean value) {
             return from.hasRemaining();
         }
 
@@ -422,16 +422,16 @@ public abstract sealed class Fields {
         }
 
         @Override
-        public String text(String value, int minBytes, int maxBytes) {
+        public String string(String value, int minBytes, int maxBytes) {
             int start = from.position();
-            String read = Wire.text(from, maxBytes);
+            String read = Wire.string(from, maxBytes);
             check(from.position() - start > minBytes);
             return read;
         }
 
         @Override
         public byte[] raw(byte[] value, int length) {
-            Wire.need(from, length);
+            Wire.require(from, length);
             byte[] read = new byte[length];
             from.get(read);
             return read;
@@ -455,7 +455,7 @@ public abstract sealed class Fields {
         }
 
         @Override
-        public boolean reads() {
+        public boolean isReading() {
             return false;
         }
 
@@ -509,9 +509,9 @@ public abstract sealed class Fields {
         }
 
         @Override
-        public String text(String value, int minBytes, int maxBytes) {
-            if (to == null) sizeBytes += Wire.textSize(value);
-            else Wire.putText(out(grows ? Wire.MAX_VARINT_BYTES + 3 * value.length() : 0), value);
+        public String string(String value, int minBytes, int maxBytes) {
+            if (to == null) sizeBytes += Wire.stringSize(value);
+            else Wire.putString(out(grows ? Wire.MAX_VARINT_BYTES + 3 * value.length() : 0), value);
             return value;
         }
 

@@ -10,7 +10,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The keys of a cluster: one seals packets, and all open them. To change the key without losing a packet, {@linkplain
- * #plus add} the new key on every node, then {@linkplain #use use} it on every node, then {@linkplain #minus remove}
+ * #install add} the new key on every node, then {@linkplain #use use} it on every node, then {@linkplain #remove remove}
  * the old one. Immutable.
  */
 public final class KeyRing {
@@ -37,31 +37,31 @@ public final class KeyRing {
     /**
      * This ring with one more key, which opens packets but does not seal them yet. Adding a known key changes nothing.
      */
-    public KeyRing plus(byte[] key) {
+    public KeyRing install(byte[] key) {
         Key added = keyOf(key);
         if (keys.contains(added)) return this;
         if (keys.size() == MAX_KEYS) throw new IllegalArgumentException("a ring holds at most " + MAX_KEYS + " keys");
-        List<Key> more = new ArrayList<>(keys);
-        more.add(added);
-        return new KeyRing(more);
+        List<Key> extended = new ArrayList<>(keys);
+        extended.add(added);
+        return new KeyRing(extended);
     }
 
     /** This ring with {@code key} as the sealing one; refused if the ring does not have it. */
     public KeyRing use(byte[] key) {
-        Key first = held(key);
+        Key primary = requireInstalled(key);
         List<Key> ordered = new ArrayList<>(keys);
-        ordered.remove(first);
-        ordered.add(0, first);
+        ordered.remove(primary);
+        ordered.add(0, primary);
         return new KeyRing(ordered);
     }
 
     /** This ring without {@code key}; refused for the sealing key and for an unknown one. */
-    public KeyRing minus(byte[] key) {
-        Key gone = held(key);
-        if (keys.get(0).equals(gone)) throw new IllegalArgumentException("this key seals: use another one first");
-        List<Key> fewer = new ArrayList<>(keys);
-        fewer.remove(gone);
-        return new KeyRing(fewer);
+    public KeyRing remove(byte[] key) {
+        Key removed = requireInstalled(key);
+        if (keys.get(0).equals(removed)) throw new IllegalArgumentException("this key seals: use another one first");
+        List<Key> remaining = new ArrayList<>(keys);
+        remaining.remove(removed);
+        return new KeyRing(remaining);
     }
 
     /** Number of keys, {@code 1..MAX_KEYS}. */
@@ -106,10 +106,11 @@ public final class KeyRing {
         return keys.get(0).id();
     }
 
-    private Key held(byte[] key) {
-        Key wanted = keyOf(key);
-        if (!keys.contains(wanted)) throw new IllegalArgumentException("the ring does not hold this key: add it first");
-        return wanted;
+    private Key requireInstalled(byte[] key) {
+        Key installed = keyOf(key);
+        if (!keys.contains(installed))
+            throw new IllegalArgumentException("the ring does not hold this key: add it first");
+        return installed;
     }
 
     private static Key keyOf(byte[] key) {

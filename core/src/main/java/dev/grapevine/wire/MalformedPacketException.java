@@ -16,7 +16,7 @@ public final class MalformedPacketException extends RuntimeException {
         /** A value is outside its range. */
         BAD_VALUE,
         /** A text is not valid UTF-8. */
-        BAD_TEXT,
+        BAD_UTF8,
         /** This code does not know that protocol version. */
         UNKNOWN_VERSION,
         /** The packet belongs to another cluster. */
@@ -29,11 +29,11 @@ public final class MalformedPacketException extends RuntimeException {
          * The seal is broken: the packet is forged, damaged, for another node, or sealed with another key of the same
          * id.
          */
-        BAD_SEAL,
+        DECRYPTION_FAILED,
         /** The packet arrived before, or is too old for this check. */
         REPLAYED,
         /** The packet is in clear in a sealed cluster, or sealed in a clear one. */
-        WRONG_PROTECTION
+        ENCRYPTION_MISMATCH
     }
 
     private final Reason reason;

@@ -10,7 +10,7 @@ import java.security.MessageDigest;
  */
 public final class ProcessSecret {
     /** The purpose of a number. Equal arguments give different numbers for different purposes. */
-    public enum Use {
+    public enum Purpose {
         /** Identifies one process of a sender in its packets. */
         SALT,
         /** Seals one packet. */
@@ -18,26 +18,26 @@ public final class ProcessSecret {
         /** Proves that a node receives packets at its address. */
         COOKIE,
         /** Makes each connection unique. */
-        GREETING
+        HELLO
     }
 
     private final MessageDigest sha = Hash.sha256();
     private final byte[] digest = new byte[32];
-    private final ByteBuffer asked = ByteBuffer.allocate(33);
+    private final ByteBuffer input = ByteBuffer.allocate(33);
 
     /** @param bits random and new for every process */
     public ProcessSecret(long bits) {
-        asked.putLong(bits);
+        input.putLong(bits);
     }
 
     /** The number for this purpose and these arguments. */
-    public long of(Use use, long first, long second, long third) {
-        asked.position(8)
-                .put((byte) use.ordinal())
+    public long derive(Purpose purpose, long first, long second, long third) {
+        input.position(8)
+                .put((byte) purpose.ordinal())
                 .putLong(first)
                 .putLong(second)
                 .putLong(third);
-        sha.update(asked.array(), 0, asked.capacity());
+        sha.update(input.array(), 0, input.capacity());
         try {
             sha.digest(digest, 0, digest.length);
         } catch (DigestException e) {

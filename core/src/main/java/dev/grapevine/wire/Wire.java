@@ -67,23 +67,23 @@ public final class Wire {
 
     /** Reads four bytes. */
     public static int i32(ByteBuffer from) {
-        need(from, 4);
+        require(from, 4);
         return from.getInt();
     }
 
     /** Reads eight bytes. */
     public static long i64(ByteBuffer from) {
-        need(from, 8);
+        require(from, 8);
         return from.getLong();
     }
 
     /** Throws unless {@code bytes} more can be read. */
-    public static void need(ByteBuffer from, long bytes) {
+    public static void require(ByteBuffer from, long bytes) {
         if (from.remaining() < bytes) throw new MalformedPacketException(Reason.TRUNCATED, from.limit());
     }
 
-    /** Bytes that {@link #putText} writes. */
-    public static int textSize(String text) {
+    /** Bytes that {@link #putString} writes. */
+    public static int stringSize(String text) {
         int bytes = utf8Size(text);
         return varintSize(bytes) + bytes;
     }
@@ -104,7 +104,7 @@ public final class Wire {
     }
 
     /** Whether the text is valid in UTF-8, which excludes unpaired surrogates. */
-    public static boolean isText(String text) {
+    public static boolean isValidUnicode(String text) {
         for (int i = 0, n = text.length(); i < n; i++) {
             char c = text.charAt(i);
             if (!Character.isSurrogate(c)) continue;
@@ -114,7 +114,7 @@ public final class Wire {
     }
 
     /** Writes the length in bytes as a varint, then UTF-8. */
-    public static void putText(ByteBuffer to, String text) {
+    public static void putString(ByteBuffer to, String text) {
         int bytes = utf8Size(text);
         putVarint(to, bytes);
         if (bytes == text.length()) for (int i = 0; i < bytes; i++) put(to, text.charAt(i));
@@ -125,10 +125,10 @@ public final class Wire {
         to.put((byte) (c < 0x80 ? c : '?')); // an unpaired surrogate
     }
 
-    /** Reads a text that {@link #putText} wrote, of at most {@code maxBytes} bytes. */
-    public static String text(ByteBuffer from, int maxBytes) {
+    /** Reads a text that {@link #putString} wrote, of at most {@code maxBytes} bytes. */
+    public static String string(ByteBuffer from, int maxBytes) {
         int length = (int) varint(from, maxBytes);
-        need(from, length);
+        require(from, length);
         int start = from.position();
         from.position(start + length);
         if (from.hasArray()) {
@@ -139,14 +139,14 @@ public final class Wire {
             CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder();
             return strict.decode(from.slice(start, length)).toString();
         } catch (CharacterCodingException e) {
-            throw new MalformedPacketException(Reason.BAD_TEXT, start);
+            throw new MalformedPacketException(Reason.BAD_UTF8, start);
         }
     }
 
     /** Reads a length as a varint, then so many bytes, at most {@code maxBytes}. */
     public static byte[] bytes(ByteBuffer from, int maxBytes) {
         int length = (int) varint(from, maxBytes);
-        need(from, length);
+        require(from, length);
         byte[] bytes = new byte[length];
         from.get(bytes);
         return bytes;

@@ -45,7 +45,7 @@ class AggregatorTest {
             for (double share : new double[] {0.1, 0.5, 0.9, 0.99}) {
                 double low = sorted[Math.max(0, (int) Math.ceil((share - 0.01) * n) - 1)];
                 double high = sorted[Math.min(n - 1, (int) Math.ceil((share + 0.01) * n) - 1)];
-                assertThat(result.spread().quantile(share)).isBetween(low * 0.98, high * 1.021);
+                assertThat(result.distribution().quantile(share)).isBetween(low * 0.98, high * 1.021);
             }
         }
     }
@@ -111,9 +111,9 @@ class AggregatorTest {
         cluster.net.runUntil(EPOCH + 2 * SECOND);
         assertThat(cluster.results()).hasSize(10);
         for (AggregateResult result : cluster.results().values()) {
-            assertThat(result.spread().quantile(0.5)).isCloseTo(50, within(1.01));
-            assertThat(result.spread().quantile(0.9)).isCloseTo(90, within(1.81));
-            assertThat(result.spread().quantile(1)).isBetween(98.0, 100.0);
+            assertThat(result.distribution().quantile(0.5)).isCloseTo(50, within(1.01));
+            assertThat(result.distribution().quantile(0.9)).isCloseTo(90, within(1.81));
+            assertThat(result.distribution().quantile(1)).isBetween(98.0, 100.0);
         }
     }
 
@@ -160,8 +160,8 @@ class AggregatorTest {
         Aggregator a = net.node(0);
         Aggregator b = net.node(1);
         List<Effect<AggregateMessage>> effects = new ArrayList<>();
-        a.handle(new Input.Commanded<>(1, new AggregateCommand.Contribute(NAME, 10)), net.moment(0), effects);
-        b.handle(new Input.Commanded<>(2, new AggregateCommand.Contribute(NAME, 20)), net.moment(1), effects);
+        a.handle(new Input.CommandReceived<>(1, new AggregateCommand.Contribute(NAME, 10)), net.moment(0), effects);
+        b.handle(new Input.CommandReceived<>(2, new AggregateCommand.Contribute(NAME, 20)), net.moment(1), effects);
         net.runUntil(Aggregator.CYCLE_NANOS);
         effects.clear();
         a.handle(new Input.Tick<>(), net.moment(0), effects);

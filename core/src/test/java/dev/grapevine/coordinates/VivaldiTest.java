@@ -38,7 +38,7 @@ class VivaldiTest {
                 int j = random.nextInt(size);
                 if (j == i) continue;
                 long rtt = (long) (truth.applyAsDouble(i, j) * 1e9);
-                nodes.get(i).update("n" + j, nodes.get(j).own(), rtt);
+                nodes.get(i).update("n" + j, nodes.get(j).coordinate(), rtt);
             }
         return nodes;
     }
@@ -48,7 +48,8 @@ class VivaldiTest {
         int count = 0;
         for (int i = 0; i < nodes.size(); i++)
             for (int j = i + 1; j < nodes.size(); j++) {
-                double estimate = nodes.get(i).own().distanceNanos(nodes.get(j).own()) / 1e9;
+                double estimate =
+                        nodes.get(i).coordinate().distanceNanos(nodes.get(j).coordinate()) / 1e9;
                 double actual = truth.applyAsDouble(i, j);
                 errors[count++] = Math.abs(estimate - actual) / actual;
             }
@@ -139,19 +140,21 @@ class VivaldiTest {
         Vivaldi joiner = new Vivaldi(random(9));
         for (int probe = 0; probe < 20; probe++) {
             int j = probe * 7 % 24;
-            joiner.update("n" + j, nodes.get(j).own(), (long) (truth.applyAsDouble(24, j) * 1e9));
+            joiner.update("n" + j, nodes.get(j).coordinate(), (long) (truth.applyAsDouble(24, j) * 1e9));
         }
         double[] errors = new double[24];
         for (int j = 0; j < 24; j++)
-            errors[j] = Math.abs(joiner.own().distanceNanos(nodes.get(j).own()) / 1e9 / truth.applyAsDouble(24, j) - 1);
+            errors[j] = Math.abs(
+                    joiner.coordinate().distanceNanos(nodes.get(j).coordinate()) / 1e9 / truth.applyAsDouble(24, j)
+                            - 1);
         Arrays.sort(errors);
         assertThat(errors[12]).isLessThan(0.25);
     }
 
     @Test
     void aNodeEstimatesTheRoundTripBetweenAnyTwoMembersThatAnswer() {
-        ProtocolNet<CoordinateMessage, CoordinateCommand, Coordinates> net =
-                new ProtocolNet<>(CoordinateMessage::decode, (self, random) -> new Coordinates(random), 1);
+        ProtocolNet<CoordinateMessage, CoordinateCommand, CoordinateProtocol> net =
+                new ProtocolNet<>(CoordinateMessage::decode, (self, random) -> new CoordinateProtocol(random), 1);
         net.delay(20_000_000, 20_000_000);
         net.add(8);
         net.run(60_000_000_000L);

@@ -37,9 +37,9 @@ class DeadlineHeapTest {
                 first = Math.min(first, each);
                 if (each != Long.MAX_VALUE) set++;
             }
-            assertThat(heap.firstNanos()).isEqualTo(first);
+            assertThat(heap.nextDeadlineNanos()).isEqualTo(first);
             assertThat(heap.size()).isEqualTo(set);
-            Integer due = heap.due(250);
+            Integer due = heap.peekDue(250);
             if (first <= 250) assertThat(model[due]).isEqualTo(first);
             else assertThat(due).isNull();
         }

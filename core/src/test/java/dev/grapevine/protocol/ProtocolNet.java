@@ -1,6 +1,6 @@
 package dev.grapevine.protocol;
 
-import dev.grapevine.coordinates.Coordinates;
+import dev.grapevine.coordinates.CoordinateProtocol;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
@@ -11,7 +11,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.topic.Topics;
+import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.wire.Encodable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -102,7 +102,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         }
     }
 
-    private final class Node implements Moment {
+    private final class Node implements ProtocolContext {
         final int index;
         final SplittableGenerator random;
         Member self;
@@ -117,7 +117,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         long driftMillis;
         WallClock clock = new WallClock();
         List<Member> members = List.of(); // as this node knows them, by index
-        Roster roster = Roster.EMPTY;
+        MemberSnapshot roster = MemberSnapshot.EMPTY;
         boolean rosterStale = true;
 
         Node(int index, Member self, SplittableGenerator random) {
@@ -154,7 +154,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             List<Address> drawn = new ArrayList<>();
             for (int draws = 0; drawn.size() < count && draws < 64 * count && members.size() > 1; draws++) {
                 Member member = members.get(random.nextInt(members.size()));
@@ -165,19 +165,19 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         }
 
         @Override
-        public Roster roster() {
-            if (rosterStale) roster = Roster.of(members, self.name());
+        public MemberSnapshot snapshot() {
+            if (rosterStale) roster = MemberSnapshot.of(members, self.name());
             rosterStale = false;
             return roster;
         }
 
         @Override
-        public Roster rosterNow() {
-            return roster();
+        public MemberSnapshot freshSnapshot() {
+            return snapshot();
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return DATAGRAM_BYTES;
         }
     }
@@ -302,7 +302,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     private void started(Node node) {
-        node.clock.read(node.epochMillis(), node.nowNanos());
+        node.clock.update(node.epochMillis(), node.nowNanos());
         if (probeNanos > 0) plan(nowNanos + 1 + node.random.nextLong(probeNanos), node, new What.Probe());
         membershipChanged();
         settle(node);
@@ -364,7 +364,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     public void move(int index, int port) {
         Node node = nodes.get(index);
         Address address = Address.ipv4(0x0A00_0000 + index, port);
-        node.self = node.self.at(address, node.self.incarnation() + 1);
+        node.self = node.self.withAddress(address, node.self.incarnation() + 1);
         membershipChanged();
     }
 
@@ -388,7 +388,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             List<Member> members = new ArrayList<>(nodes.size());
             for (Node node : nodes) {
                 boolean reached = node.up && node.group == group;
-                members.add(reached ? node.self : node.self.as(Status.FAILED, node.self.incarnation()));
+                members.add(reached ? node.self : node.self.withStatus(Status.FAILED, node.self.incarnation()));
             }
             return members;
         });
@@ -405,7 +405,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         for (int i = 0; tellsChanges && i < now.size(); i++) {
             Member old = i < before.size() ? before.get(i) : null;
             Member member = now.get(i);
-            if (!member.equals(old)) handle(node, new Input.Changed<>(change(old, member)));
+            if (!member.equals(old)) handle(node, new Input.MembershipChanged<>(change(old, member)));
         }
     }
 
@@ -426,7 +426,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         long id = ++lastCommand;
         replies.put(id, reply);
         try {
-            give(node, new Input.Commanded<>(id, command));
+            give(node, new Input.CommandReceived<>(id, command));
         } catch (IllegalArgumentException refused) {
             replies.remove(id);
             reply.refusal = String.valueOf(refused.getMessage());
@@ -492,7 +492,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
             }
             case What.Notice() -> notice(node);
             case What.Broken(int peer) -> {
-                if (sameLife) handle(node, new Input.Broken<>(address(peer)));
+                if (sameLife) handle(node, new Input.StreamFailed<>(address(peer)));
             }
             case What.Arrival(int from, byte[] encoded, int stream) -> {
                 if (nodes.get(from).group == node.group && (stream < 0 || stream == streamsBroken(from, node.index)))
@@ -502,18 +502,18 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     private void probe(Node node) {
-        List<Address> drawn = node.sample(1);
+        List<Address> drawn = node.samplePeers(1);
         if (drawn.isEmpty()) return;
         Node peer = nodes.get(index(drawn.getFirst()));
         if (!peer.up || peer.group != node.group) return;
-        if (node.machine instanceof Topics || node.machine instanceof Coordinates) {
-            handle(node, new Input.Probing<>(peer.self.address()));
+        if (node.machine instanceof TopicProtocol || node.machine instanceof CoordinateProtocol) {
+            handle(node, new Input.BeforeProbe<>(peer.self.address()));
             long roundTripNanos = 2 * (leastNanos + random.nextLong(mostNanos - leastNanos + 1));
-            handle(node, new Input.Measured<>(peer.self, roundTripNanos));
+            handle(node, new Input.RttMeasured<>(peer.self, roundTripNanos));
         }
         if (node.machine.digest(node.nowNanos()) == peer.machine.digest(peer.nowNanos())) return;
-        handle(node, new Input.Differs<>(address(peer.index)));
-        handle(peer, new Input.Differs<>(address(node.index)));
+        handle(node, new Input.DigestMismatch<>(address(peer.index)));
+        handle(peer, new Input.DigestMismatch<>(address(node.index)));
     }
 
     /** Passes any input to a node. */
@@ -522,8 +522,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     private void handle(Node node, Input<M, C> input) {
-        long sleptNanos = node.clock.read(node.epochMillis(), node.nowNanos());
-        if (sleptNanos != 0) handle(node, new Input.Slept<>(sleptNanos));
+        long sleptNanos = node.clock.update(node.epochMillis(), node.nowNanos());
+        if (sleptNanos != 0) handle(node, new Input.ClockJumped<>(sleptNanos));
         List<Effect<M>> effects = new ArrayList<>();
         node.machine.handle(input, node, effects);
         for (Effect<M> effect : effects) perform(node, effect);
@@ -543,16 +543,16 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private void perform(Node node, Effect<M> effect) {
         switch (effect) {
             case Effect.Send<M>(Address to, M message, boolean byStream) -> send(node, index(to), message, byStream);
-            case Effect.SendToAll<M>(M message) -> {
-                for (Address to : node.roster().others()) send(node, index(to), message, false);
+            case Effect.Broadcast<M>(M message) -> {
+                for (Address to : node.snapshot().livePeers()) send(node, index(to), message, false);
             }
-            case Effect.Renew<M>() -> throw new AssertionError("no test needs a new generation");
+            case Effect.NewGeneration<M>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<M>(Event event) -> {
                 events.add(new Published(node.index, nowNanos, event));
                 observer.published(node.index, event);
             }
-            case Effect.Answer<M>(long id, Object result) -> reply(id).result = result;
-            case Effect.Refuse<M>(long id, String reason) -> reply(id).refusal = reason;
+            case Effect.Complete<M>(long id, Object result) -> reply(id).result = result;
+            case Effect.Reject<M>(long id, String reason) -> reply(id).refusal = reason;
         }
     }
 
@@ -605,7 +605,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     /** A node's present view of its surroundings. */
-    public Moment moment(int node) {
+    public ProtocolContext moment(int node) {
         return nodes.get(node);
     }
 

@@ -20,9 +20,9 @@ class WallClockTest {
     })
     void aJumpForwardIsASleepUnlessItSetsTheClockRight(long first, long second, long slept, long sleptThen) {
         WallClock clock = new WallClock();
-        assertThat(clock.read(START_MILLIS, 0)).isZero();
-        assertThat(clock.read(START_MILLIS + (1 + first) * 1_000, SECOND)).isEqualTo(slept * SECOND);
-        assertThat(clock.read(START_MILLIS + (2 + first + second) * 1_000, 2 * SECOND))
+        assertThat(clock.update(START_MILLIS, 0)).isZero();
+        assertThat(clock.update(START_MILLIS + (1 + first) * 1_000, SECOND)).isEqualTo(slept * SECOND);
+        assertThat(clock.update(START_MILLIS + (2 + first + second) * 1_000, 2 * SECOND))
                 .isEqualTo(sleptThen * SECOND);
     }
 
@@ -30,7 +30,7 @@ class WallClockTest {
     @CsvSource({"-1, true", "0, false", "10000, false", "10001, true"})
     void aReadingFarFromTheLastOneIsABreak(long passedMillis, boolean isBreak) {
         WallClock clock = new WallClock();
-        clock.read(START_MILLIS, 0);
-        assertThat(clock.isBreak(START_MILLIS + passedMillis)).isEqualTo(isBreak);
+        clock.update(START_MILLIS, 0);
+        assertThat(clock.isDiscontinuity(START_MILLIS + passedMillis)).isEqualTo(isBreak);
     }
 }

@@ -26,8 +26,8 @@ class QueriesTest {
      * data.
      */
     private static final class Cluster {
-        final ProtocolNet<QueryMessage, QueryCommand, Queries> net =
-                new ProtocolNet<>(QueryMessage::decode, (self, random) -> new Queries(200 * MS, random), 3);
+        final ProtocolNet<QueryMessage, QueryCommand, QueryProtocol> net =
+                new ProtocolNet<>(QueryMessage::decode, (self, random) -> new QueryProtocol(200 * MS, random), 3);
         boolean answering = true;
         long lastQuestion;
 
@@ -42,7 +42,7 @@ class QueriesTest {
 
                 @Override
                 public void published(int node, Event event) {
-                    if (!(event instanceof Questioned question)) return;
+                    if (!(event instanceof QueryReceived question)) return;
                     lastQuestion = question.id();
                     if (answering) answer(node, question.id(), ("n" + node).getBytes(StandardCharsets.UTF_8));
                 }
@@ -52,78 +52,79 @@ class QueriesTest {
         }
 
         Reply answer(int node, long question, byte[] payload) {
-            return net.ask(node, new QueryCommand.Answer("n0", question, payload));
+            return net.ask(node, new QueryCommand.Respond("n0", question, payload));
         }
 
         Reply ask(Map<String, String> tags) {
-            return net.ask(0, new QueryCommand.Ask("load", new byte[3], tags, 0));
+            return net.ask(0, new QueryCommand.Start("load", new byte[3], tags, 0));
         }
 
-        Queries.Result result(Map<String, String> tags, long nanos) {
+        QueryProtocol.Result result(Map<String, String> tags, long nanos) {
             Reply reply = ask(tags);
             net.run(nanos);
-            return (Queries.Result) reply.result();
+            return (QueryProtocol.Result) reply.result();
         }
     }
 
     @Test
     void everyMemberAnswersAndTheLastAnswerEndsTheQuery() {
         Cluster cluster = new Cluster(300);
-        Queries.Result result = cluster.result(Map.of(), 200 * MS);
-        assertThat(result.asked()).isEqualTo(300);
+        QueryProtocol.Result result = cluster.result(Map.of(), 200 * MS);
+        assertThat(result.recipients()).isEqualTo(300);
         assertThat(result.acknowledged()).hasSize(300);
-        assertThat(result.answers()).hasSize(300);
+        assertThat(result.responses()).hasSize(300);
         assertThat(cluster.net.messages()).isEqualTo(299 * 3); // one question, acknowledgement and answer each
     }
 
     @Test
     void aMemberWithChangedTagsDoesNotAnswer() {
         Cluster cluster = new Cluster(10);
-        assertThat(cluster.result(Map.of("role", "web"), 200 * MS).answers())
-                .extracting(Queries.Answer::member)
+        assertThat(cluster.result(Map.of("role", "web"), 200 * MS).responses())
+                .extracting(QueryProtocol.MemberResponse::member)
                 .containsExactlyInAnyOrder("n0", "n2", "n4", "n6", "n8");
         cluster.net.notice(60_000 * MS);
         cluster.net.tag(2, Tags.of(Map.of("role", "db")));
-        Queries.Result result = cluster.result(Map.of("role", "web"), 20_000 * MS);
-        assertThat(result.asked()).isEqualTo(5);
-        assertThat(result.answers()).hasSize(4);
+        QueryProtocol.Result result = cluster.result(Map.of("role", "web"), 20_000 * MS);
+        assertThat(result.recipients()).isEqualTo(5);
+        assertThat(result.responses()).hasSize(4);
     }
 
     @Test
     void otherMembersForwardQuestionAndAnswerAroundABrokenPath() {
         Cluster cluster = new Cluster(20);
         cluster.net.passes((from, to) -> !(from == 0 && to == 7 || from == 7 && to == 0));
-        assertThat(cluster.result(Map.of(), 20_000 * MS).answers()).hasSize(20);
+        assertThat(cluster.result(Map.of(), 20_000 * MS).responses()).hasSize(20);
     }
 
     @Test
     void lostQuestionsAreSentAgain() {
         Cluster cluster = new Cluster(100);
         cluster.net.loss(0.1);
-        Queries.Result result = cluster.result(Map.of(), 20_000 * MS);
+        QueryProtocol.Result result = cluster.result(Map.of(), 20_000 * MS);
         assertThat(result.acknowledged()).hasSize(100);
-        assertThat(result.answers()).hasSizeGreaterThanOrEqualTo(90); // an answer may be lost after its acknowledgement
+        assertThat(result.responses())
+                .hasSizeGreaterThanOrEqualTo(90); // an answer may be lost after its acknowledgement
     }
 
     @Test
     void aQueryNeverCostsMoreThanTheStatedFactor() {
         Cluster cluster = new Cluster(30);
         cluster.net.passes((from, to) -> to != 0); // without any reply, the asking node uses all its rounds
-        assertThat(cluster.result(Map.of(), 60_000 * MS).answers()).hasSize(1); // only its own
-        assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * Queries.MOST_MESSAGES);
+        assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // only its own
+        assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MOST_MESSAGES);
     }
 
     @ParameterizedTest(name = "{0} members: {1} ms")
     @CsvSource({"1, 3200", "9, 3200", "10, 6400", "99, 6400", "100, 9600", "1000, 12800"})
     void theDeadlineFollowsTheSizeOfTheCluster(int members, long millis) {
-        assertThat(Queries.defaultTimeoutNanos(members, 200 * MS)).isEqualTo(millis * MS);
+        assertThat(QueryProtocol.defaultTimeoutNanos(members, 200 * MS)).isEqualTo(millis * MS);
     }
 
     @Test
     void limitsAreNamedAndALateOrSecondAnswerIsRefused() {
         Cluster cluster = new Cluster(2);
         assertThat(cluster.net
-                        .ask(0, new QueryCommand.Ask("x", new byte[1025], Map.of(), 0))
+                        .ask(0, new QueryCommand.Start("x", new byte[1025], Map.of(), 0))
                         .refusal())
                 .contains("the limit is 1024 bytes");
         cluster.answering = false;
@@ -143,11 +144,11 @@ class QueriesTest {
     void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
-        var question = new QueryMessage.Question(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);
+        var question = new QueryMessage.Request(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);
         List<QueryMessage> samples = List.of(
                 question,
-                new QueryMessage.PassOn("t", question),
-                new QueryMessage.Reply(1, "a", "b", true, new byte[9]));
+                new QueryMessage.Relay("t", question),
+                new QueryMessage.Response(1, "a", "b", true, new byte[9]));
         int good = 0;
         for (int i = 0; i < 50_000; i++) {
             QueryMessage sample = samples.get(i % samples.size());

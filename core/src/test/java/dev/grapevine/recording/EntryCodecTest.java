@@ -8,7 +8,7 @@ import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Secret;
 import dev.grapevine.membership.Evidence;
@@ -19,10 +19,10 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.PartSettings;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.KeyRing;
@@ -117,7 +117,7 @@ class EntryCodecTest {
                 new Input.StreamDrained(2),
                 new Input.StreamEnded(Long.MIN_VALUE),
                 new Input.StreamClosed(3, CloseReason.OVERLOADED),
-                new Input.Commanded(4, new MemberCommand.Join(List.of("a:1", "b"))),
+                new Input.CommandReceived(4, new MemberCommand.Join(List.of("a:1", "b"))),
                 new Input.WallClock(1_700_000_000_000L),
                 new Input.Resolved("host", 65_535, List.of(V4, V6)),
                 new Input.Resolved("nobody", 0, List.of()),
@@ -131,7 +131,7 @@ class EntryCodecTest {
         EntryEncoder encoder = new EntryEncoder(false);
         for (int i = 0; i < inputs.size(); i++) {
             encoder.input(inputs.get(i), i * 1_000L);
-            write(encoder.outcome(NOTHING, i - 3, i == 5 ? new IllegalStateException() : null), bytes);
+            write(encoder.result(NOTHING, i - 3, i == 5 ? new IllegalStateException() : null), bytes);
         }
         write(encoder.gap(17), bytes);
         write(encoder.end(31), bytes);
@@ -150,9 +150,9 @@ class EntryCodecTest {
     }
 
     private static Command again(Command command, KeyFinder keys) {
-        Fields sink = Fields.growing();
+        Fields sink = Fields.growingWriter();
         new ValueWriter(false).write(command, sink);
-        return new ValueReader(keys).read(sink.written(), Command.class);
+        return new ValueReader(keys).read(sink.asByteBuffer(), Command.class);
     }
 
     @Test
@@ -164,7 +164,9 @@ class EntryCodecTest {
             assertThat(handled.input()).isEqualTo(inputs.get(i));
             assertThat(handled.nowNanos()).isEqualTo(i * 1_000L);
             String thrown = i == 5 ? IllegalStateException.class.getName() : null;
-            assertThat(handled.outcome()).usingRecursiveComparison().isEqualTo(new Outcome(new long[0], i - 3, thrown));
+            assertThat(handled.result())
+                    .usingRecursiveComparison()
+                    .isEqualTo(new InputResult(new long[0], i - 3, thrown));
         }
         assertThat(entries.subList(inputs.size(), entries.size()))
                 .containsExactly(new Entry.Gap(17), new Entry.End(31));
@@ -178,17 +180,17 @@ class EntryCodecTest {
         var rejoined = new MembershipEvent.Rejoined(V4, 9);
         Effects effects = new Effects();
         effects.add(new Effect.Publish(failed));
-        effects.add(new Effect.Publish(new NodeEvent.Remember(List.of(V4))));
+        effects.add(new Effect.Publish(new NodeEvent.KnownPeersChanged(List.of(V4))));
         effects.add(new Effect.Publish(rejoined));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         EntryEncoder encoder = new EntryEncoder(true);
         encoder.input(new Input.Tick(), 0);
-        write(encoder.outcome(effects, 0, null), bytes);
+        write(encoder.result(effects, 0, null), bytes);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(bytes.toByteArray()), "it", KeyFinder.NONE);
         Entry.Handled handled = (Entry.Handled) decoder.next();
-        assertThat(handled.outcome().effects()).hasSize(3);
-        assertThat(decoder.found()).containsExactly(failed, rejoined);
+        assertThat(handled.result().effects()).hasSize(3);
+        assertThat(decoder.membershipEvents()).containsExactly(failed, rejoined);
     }
 
     @Test
@@ -211,20 +213,20 @@ class EntryCodecTest {
 
     @Test
     void equalValuesHaveEqualBytesForAnyOrderOfTheirMaps() {
-        Fields one = Fields.growing();
-        Fields other = Fields.growing();
+        Fields one = Fields.growingWriter();
+        Fields other = Fields.growingWriter();
         new ValueWriter(false).write(Map.of("a", 1, "b", 2, "c", 3, "d", 4), one);
         Map<String, Integer> backwards = new java.util.HashMap<>(2);
         for (String key : List.of("d", "c", "b", "a")) backwards.put(key, key.charAt(0) - 'a' + 1);
         new ValueWriter(false).write(backwards, other);
-        assertThat(one.done()).isEqualTo(other.done());
+        assertThat(one.toByteArray()).isEqualTo(other.toByteArray());
     }
 
     @Test
     void aKeyIsWrittenAsItsFingerprintAndFoundAmongTheGivenKeys() {
         byte[] key = new byte[32];
         new SplittableRandom(1).nextBytes(key);
-        Fields sink = Fields.growing();
+        Fields sink = Fields.growingWriter();
         new ValueWriter(false).write(new Keyed(key), sink);
         assertThat(sink.position()).isLessThan(100);
         KeyFinder keys = KeyFinder.among(List.of(new byte[32], key));
@@ -248,17 +250,17 @@ class EntryCodecTest {
                 KeyRing.of(key),
                 77,
                 MembershipSettings.of(Profile.WAN),
-                new RumorSettings(5, 2, Exchange.PULL, true),
+                new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(V6),
-                PartSettings.DEFAULT);
+                ProtocolSettings.DEFAULT);
         Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, false, EntryEncoder.settings(was));
         NodeSettings is = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
         assertThat(is.keys().fingerprints()).isEqualTo(was.keys().fingerprints());
         assertThat(is.membership()).isEqualTo(was.membership());
-        assertThat(is.exchange()).isEqualTo(was.exchange());
+        assertThat(is.rumors()).isEqualTo(was.rumors());
         assertThat(is.tags()).isEqualTo(was.tags());
-        assertThat(is.remembered()).isEqualTo(was.remembered());
-        assertThat(is.parts()).isEqualTo(was.parts());
+        assertThat(is.knownPeers()).isEqualTo(was.knownPeers());
+        assertThat(is.protocols()).isEqualTo(was.protocols());
     }
 
     @Test
@@ -267,19 +269,19 @@ class EntryCodecTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         for (Object what : List.of(new StringBuilder(), "half a \uD83C", List.of(new int[][] {{1}}, new Thread()))) {
-            encoder.input(new Input.Commanded(1, new Hidden(what)), 5);
-            write(encoder.outcome(NOTHING, 0, null), bytes);
+            encoder.input(new Input.CommandReceived(1, new Hidden(what)), 5);
+            write(encoder.result(NOTHING, 0, null), bytes);
         }
         assertThat(read(bytes.toByteArray()))
-                .allSatisfy(entry -> assertThat(((Input.Commanded) ((Entry.Handled) entry).input()).command())
+                .allSatisfy(entry -> assertThat(((Input.CommandReceived) ((Entry.Handled) entry).input()).command())
                         .isInstanceOf(Unrecordable.class));
     }
 
     @Test
     void aFileCannotChooseAClassThatItsPlaceForbids() {
-        Fields sink = Fields.growing();
+        Fields sink = Fields.growingWriter();
         new ValueWriter(false).write(new Part(1, Colour.RED), sink); // a record, but not a command
-        ByteBuffer bytes = sink.written();
+        ByteBuffer bytes = sink.asByteBuffer();
         assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(bytes, Command.class))
                 .isInstanceOf(RecordingException.class)
                 .hasMessageContaining("is no Command");
@@ -287,11 +289,11 @@ class EntryCodecTest {
 
     @Test
     void noClassIsLookedUpWhereNoOtherRecordFits() {
-        for (Class<?> wanted : List.of(Report.class, String.class, List.class, int.class)) {
-            Fields sink = Fields.growing();
+        for (Class<?> wanted : List.of(InspectionReport.class, String.class, List.class, int.class)) {
+            Fields sink = Fields.growingWriter();
             sink.u8(ValueWriter.NAMED_RECORD);
-            sink.text("chosen.ByAStranger", 0, ValueWriter.MAX_NAME);
-            assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.written(), wanted))
+            sink.string("chosen.ByAStranger", 0, ValueWriter.MAX_NAME);
+            assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.asByteBuffer(), wanted))
                     .hasMessage("chosen.ByAStranger is no " + wanted.getSimpleName())
                     .hasNoCause();
         }
@@ -355,9 +357,9 @@ class EntryCodecTest {
         seen.add(hash.of(new Effect.WriteStream(2, ByteBuffer.wrap(bytes))));
         seen.add(hash.of(new Effect.EndStream(1)));
         seen.add(hash.of(new Effect.CloseStream(1)));
-        seen.add(hash.of(new Effect.Refuse(1, "no")));
-        seen.add(hash.of(new Effect.Answer(1, "no")));
-        seen.add(hash.of(new Effect.Answer(1, List.of("no"))));
+        seen.add(hash.of(new Effect.Reject(1, "no")));
+        seen.add(hash.of(new Effect.Complete(1, "no")));
+        seen.add(hash.of(new Effect.Complete(1, List.of("no"))));
         assertThat(seen).doesNotHaveDuplicates();
     }
 }

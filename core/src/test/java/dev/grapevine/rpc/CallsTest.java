@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 class CallsTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final ProtocolNet<CallMessage, CallCommand, Calls> net = net(1);
+    private final ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net = net(1);
 
-    private static ProtocolNet<CallMessage, CallCommand, Calls> net(long seed) {
-        return new ProtocolNet<>(CallMessage::decode, (self, random) -> new Calls(), seed);
+    private static ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net(long seed) {
+        return new ProtocolNet<>(RpcMessage::decode, (self, random) -> new RpcProtocol(), seed);
     }
 
     /** Two nodes that know each other and answer with the payload of the call. */
@@ -28,26 +28,26 @@ class CallsTest {
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void published(int node, Event event) {
-                if (event instanceof Called call)
-                    net.ask(node, new CallCommand.Reply(call, Outcome.ANSWERED, call.payload()));
+                if (event instanceof RequestReceived call)
+                    net.ask(node, new RpcCommand.Respond(call, RpcStatus.OK, call.payload()));
             }
         });
         add(net, 2);
         net.run(SECOND);
     }
 
-    private static void add(ProtocolNet<CallMessage, CallCommand, Calls> net, int nodes) {
+    private static void add(ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net, int nodes) {
         net.add(nodes);
-        for (int i = 0; i < nodes; i++) net.ask(i, new CallCommand.Handle("echo", true));
+        for (int i = 0; i < nodes; i++) net.ask(i, new RpcCommand.SetHandler("echo", true));
     }
 
-    private static CallCommand call(int member, String text) {
-        return new CallCommand.Call("n" + member, "echo", "", text.getBytes(StandardCharsets.UTF_8), 5 * SECOND);
+    private static RpcCommand call(int member, String text) {
+        return new RpcCommand.Request("n" + member, "echo", "", text.getBytes(StandardCharsets.UTF_8), 5 * SECOND);
     }
 
     private static String describe(ProtocolNet.Reply reply) {
-        Calls.Result result = (Calls.Result) reply.result();
-        return result.outcome() + " " + new String(result.payload(), StandardCharsets.UTF_8);
+        RpcProtocol.Result result = (RpcProtocol.Result) reply.result();
+        return result.status() + " " + new String(result.payload(), StandardCharsets.UTF_8);
     }
 
     @Test
@@ -80,7 +80,7 @@ class CallsTest {
     @Test
     void aMemberWithoutTheHandlerRefusesTheCall() {
         echo();
-        net.ask(1, new CallCommand.Handle("echo", false));
+        net.ask(1, new RpcCommand.SetHandler("echo", false));
         var reply = net.ask(0, call(1, "hello"));
         net.run(SECOND);
         assertThat(describe(reply)).isEqualTo("NO_HANDLER ");
@@ -93,8 +93,8 @@ class CallsTest {
         var reply = net.ask(0, call(1, "hello"));
         net.run(6 * SECOND);
         assertThat(describe(reply)).isEqualTo("TIMED_OUT ");
-        Called late = (Called) net.events().getFirst().event();
-        assertThat(net.ask(1, new CallCommand.Reply(late, Outcome.ANSWERED, new byte[0]))
+        RequestReceived late = (RequestReceived) net.events().getFirst().event();
+        assertThat(net.ask(1, new RpcCommand.Respond(late, RpcStatus.OK, new byte[0]))
                         .refusal())
                 .isEqualTo("the answer is too late: n0 has stopped waiting");
     }
@@ -115,10 +115,10 @@ class CallsTest {
         add(net, 2);
         net.run(SECOND);
         assertThat(net.ask(0, call(7, "hello")).refusal()).isEqualTo("no member is called n7");
-        assertThat(net.ask(0, new CallCommand.Call("n1", "", "", new byte[0], 1))
+        assertThat(net.ask(0, new RpcCommand.Request("n1", "", "", new byte[0], 1))
                         .refusal())
                 .isEqualTo("a handler's name has 1 to 128 bytes of UTF-8, not 0");
-        assertThat(net.ask(0, new CallCommand.Call("n1", "a", "", new byte[(16 << 20) + 1], 1))
+        assertThat(net.ask(0, new RpcCommand.Request("n1", "a", "", new byte[(16 << 20) + 1], 1))
                         .refusal())
                 .isEqualTo("a call of 16777217 bytes is refused: the limit is 16777216 bytes");
     }
@@ -128,10 +128,10 @@ class CallsTest {
         echo();
         List<ProtocolNet.Reply> replies = new ArrayList<>();
         for (int i = 0; i < 20; i++)
-            replies.add(net.ask(0, new CallCommand.Call("n1", "echo", "", new byte[3 << 20], 60 * SECOND)));
+            replies.add(net.ask(0, new RpcCommand.Request("n1", "echo", "", new byte[3 << 20], 60 * SECOND)));
         assertThat(net.messages()).isEqualTo(1);
         net.run(30 * SECOND);
-        assertThat(replies).allMatch(reply -> ((Calls.Result) reply.result()).outcome() == Outcome.ANSWERED);
+        assertThat(replies).allMatch(reply -> ((RpcProtocol.Result) reply.result()).status() == RpcStatus.OK);
     }
 
     @Test
@@ -140,7 +140,7 @@ class CallsTest {
         net.add();
         net.run(SECOND);
         net.suspend(2, 60 * SECOND);
-        CallCommand large = new CallCommand.Call("n2", "echo", "", new byte[1 << 20], 5 * SECOND);
+        RpcCommand large = new RpcCommand.Request("n2", "echo", "", new byte[1 << 20], 5 * SECOND);
         for (int i = 0; i < 64; i++) assertThat(net.ask(0, large).isDone()).isFalse();
         assertThat(net.ask(0, large).refusal()).isEqualTo("64 MiB wait for n2: call again when some calls have ended");
         var healthy = net.ask(0, call(1, "hello"));
@@ -159,15 +159,18 @@ class CallsTest {
         for (int i = 0; i < 10; i++) replies.add(net.ask(0, call(1, "")));
         net.run(SECOND);
         net.suspend(0, SECOND);
-        byte[] largest = new byte[CallMessage.MAX_PAYLOAD_BYTES];
+        byte[] largest = new byte[RpcMessage.MAX_PAYLOAD_BYTES];
         for (int i = 0; i < 9; i++)
-            net.ask(1, new CallCommand.Reply((Called) net.events().get(i).event(), Outcome.ANSWERED, largest));
+            net.ask(
+                    1,
+                    new RpcCommand.Respond((RequestReceived) net.events().get(i).event(), RpcStatus.OK, largest));
         net.run(2 * SECOND);
-        net.ask(1, new CallCommand.Reply((Called) net.events().get(9).event(), Outcome.ANSWERED, new byte[] {'x'}));
+        net.ask(1, new RpcCommand.Respond((RequestReceived) net.events().get(9).event(), RpcStatus.OK, new byte[] {'x'
+        }));
         net.run(SECOND / 2);
         assertThat(replies.subList(0, 8))
-                .allMatch(reply -> ((Calls.Result) reply.result()).outcome() == Outcome.ANSWERED);
-        assertThat(((Calls.Result) replies.get(8).result()).outcome()).isEqualTo(Outcome.FAILED);
+                .allMatch(reply -> ((RpcProtocol.Result) reply.result()).status() == RpcStatus.OK);
+        assertThat(((RpcProtocol.Result) replies.get(8).result()).status()).isEqualTo(RpcStatus.FAILED);
         assertThat(describe(replies.get(8))).contains("128 MiB wait for the caller");
         assertThat(describe(replies.get(9))).isEqualTo("ANSWERED x");
     }
@@ -190,14 +193,14 @@ class CallsTest {
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void published(int node, Event event) {
-                Called call = (Called) event;
+                RequestReceived call = (RequestReceived) event;
                 String[] words = new String(call.payload(), StandardCharsets.UTF_8).split(" ");
                 long number = Long.parseLong(words[0]);
                 if (!handled.add(number)) wrong.add("handled twice: " + call);
-                if (last.merge(call.caller() + call.life() + "-" + node, number, Math::max) != number)
+                if (last.merge(call.sender() + call.generation() + "-" + node, number, Math::max) != number)
                     wrong.add("out of order: " + call);
                 if (life(net, node) > Long.parseLong(words[1])) wrong.add("reached a later life: " + call);
-                if (random.nextInt(4) > 0) net.ask(node, new CallCommand.Reply(call, Outcome.ANSWERED, call.payload()));
+                if (random.nextInt(4) > 0) net.ask(node, new RpcCommand.Respond(call, RpcStatus.OK, call.payload()));
             }
         });
         int nodes = 2 + random.nextInt(4);
@@ -213,7 +216,7 @@ class CallsTest {
             switch (random.nextInt(40)) {
                 case 0 -> {
                     net.restart(from);
-                    net.ask(from, new CallCommand.Handle("echo", true));
+                    net.ask(from, new RpcCommand.SetHandler("echo", true));
                 }
                 case 1 -> net.partition(0, random.nextInt(2), 0, 1);
                 case 2, 3 -> net.heal();

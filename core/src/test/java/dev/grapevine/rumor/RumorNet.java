@@ -1,7 +1,7 @@
 package dev.grapevine.rumor;
 
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.protocol.ProtocolNet;
 import java.util.HashSet;
 import java.util.Set;
@@ -13,17 +13,17 @@ final class RumorNet {
     static final long PERIOD = 200_000_000;
     static final long DAY = 86_400_000_000_000L;
 
-    final ProtocolNet<RumorMessage, Gossip, Rumors> net;
+    final ProtocolNet<RumorMessage, PublishRumor, RumorProtocol> net;
     final Set<String> receivedTwice = new HashSet<>();
     long payloads;
     long deliveries; // without those on the rumor's own node
     private final Set<String> received = new HashSet<>();
 
     RumorNet(int size, RumorSettings settings, long seed) {
-        this(size, random -> new Rumors(settings, DAY, random), seed);
+        this(size, random -> new RumorProtocol(settings, DAY, random), seed);
     }
 
-    RumorNet(int size, Function<RandomGenerator, Rumors> maker, long seed) {
+    RumorNet(int size, Function<RandomGenerator, RumorProtocol> maker, long seed) {
         net = new ProtocolNet<>(RumorMessage::decode, (self, random) -> maker.apply(random), seed);
         net.reportChanges(false);
         net.observe(new ProtocolNet.Observer<>() {
@@ -44,17 +44,17 @@ final class RumorNet {
         net.runUntil(0);
     }
 
-    static RumorSettings settings(Exchange direction, int fanout, boolean always) {
+    static RumorSettings settings(GossipMode direction, int fanout, boolean always) {
         return new RumorSettings(PERIOD, fanout, direction, always);
     }
 
     /** Settings with which an idle cluster sends no rumors. */
     static RumorSettings quiet() {
-        return settings(Exchange.PUSH_PULL, 1, false);
+        return settings(GossipMode.PUSH_PULL, 1, false);
     }
 
     void gossip(int node, int payloadBytes) {
-        net.ask(node, new Gossip(new byte[payloadBytes])).result();
+        net.ask(node, new PublishRumor(new byte[payloadBytes])).result();
     }
 
     void periods(int count) {

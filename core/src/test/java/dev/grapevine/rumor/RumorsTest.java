@@ -3,7 +3,7 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Effect;
@@ -37,7 +37,7 @@ class RumorsTest {
     private final Address b = three.net.address(1);
     private final Address c = three.net.address(2);
 
-    private List<Effect<RumorMessage>> handle(Input<RumorMessage, Gossip> input) {
+    private List<Effect<RumorMessage>> handle(Input<RumorMessage, PublishRumor> input) {
         List<Effect<RumorMessage>> effects = new ArrayList<>();
         three.net.node(0).handle(input, three.net.moment(0), effects);
         return effects;
@@ -70,7 +70,7 @@ class RumorsTest {
         assertThat(receive(b, new Copies(List.of(copy))))
                 .containsExactly(new Effect.Publish<>(new Rumor("25#1", copy.payload(), "x", b, 6, 42)));
         assertThat(receive(c, new Copies(List.of(copy)))).isEmpty();
-        assertThat(three.net.node(0).counters()).isEqualTo(new Rumors.Counters(2, 1));
+        assertThat(three.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
     }
 
     @Test
@@ -128,22 +128,22 @@ class RumorsTest {
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
-        assertThat(three.net.ask(0, new Gossip(new byte[(1 << 20) + 1])).refusal())
+        assertThat(three.net.ask(0, new PublishRumor(new byte[(1 << 20) + 1])).refusal())
                 .isEqualTo("a rumor of 1048577 bytes is refused: the limit is 1048576 bytes");
     }
 
     @Test
     void aNodeInANewGenerationIsANewSource() {
-        Object before = three.net.ask(0, new Gossip(new byte[1])).result();
+        Object before = three.net.ask(0, new PublishRumor(new byte[1])).result();
         Member self = three.net.moment(0).self();
-        handle(new Input.Changed<>(new MembershipEvent.SelfChanged(self, self)));
-        Object after = three.net.ask(0, new Gossip(new byte[1])).result();
+        handle(new Input.MembershipChanged<>(new MembershipEvent.SelfChanged(self, self)));
+        Object after = three.net.ask(0, new PublishRumor(new byte[1])).result();
         assertThat(after.toString()).endsWith("#1").isNotEqualTo(before);
     }
 
     @Test
     void aFullNodeRefusesRumorsUntilItsOldestHaveSpread() {
-        Gossip large = new Gossip(new byte[1 << 20]);
+        PublishRumor large = new PublishRumor(new byte[1 << 20]);
         for (int i = 0; i < 63; i++) three.net.ask(0, large).result();
         assertThat(three.net.ask(0, large).refusal()).contains("are still spreading");
         three.periods(200);
@@ -159,7 +159,7 @@ class RumorsTest {
         int compared = 0;
         for (int period = 0; period < 1024; period++) {
             three.periods(1);
-            List<Effect<RumorMessage>> effects = handle(new Input.Differs<>(c));
+            List<Effect<RumorMessage>> effects = handle(new Input.DigestMismatch<>(c));
             if (!effects.isEmpty()) assertThat(effects).containsExactly(send(c, digest(true, true, true, lines(1, 1))));
             compared += effects.size();
         }
@@ -173,10 +173,10 @@ class RumorsTest {
         three.periods(100);
         long low = Long.MIN_VALUE;
         int lines = 0;
-        for (Effect<RumorMessage> effect : handle(new Input.Differs<>(b))) {
+        for (Effect<RumorMessage> effect : handle(new Input.DigestMismatch<>(b))) {
             Digest digest = (Digest) ((Effect.Send<RumorMessage>) effect).message();
             assertThat(digest.sizeBytes())
-                    .isLessThanOrEqualTo(three.net.moment(0).datagramBytes());
+                    .isLessThanOrEqualTo(three.net.moment(0).maxDatagramBytes());
             assertThat(digest.low()).isEqualTo(low);
             low = digest.high() + 1;
             lines += digest.lines().size();
@@ -205,7 +205,7 @@ class RumorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aPayloadMovesOncePerDeliveryWithoutLoss(Exchange direction) {
+    void aPayloadMovesOncePerDeliveryWithoutLoss(GossipMode direction) {
         RumorNet cluster = new RumorNet(200, RumorNet.settings(direction, 3, true), 5);
         for (int i = 0; i < 10; i++) {
             cluster.gossip(i, 1000);

@@ -3,7 +3,7 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -22,11 +22,11 @@ class RumorsTheoryTest {
     private static final int SEED = 20_260_101;
 
     /** A net without delays in which no node stops offering a rumor. */
-    private static RumorNet net(int n, Exchange direction, int fanout, boolean synchronous, long seed) {
+    private static RumorNet net(int n, GossipMode direction, int fanout, boolean synchronous, long seed) {
         RumorSettings settings = RumorNet.settings(direction, fanout, true);
         RumorNet net = new RumorNet(
                 n,
-                random -> new Rumors(
+                random -> new RumorProtocol(
                         settings, RumorNet.DAY, random, synchronous ? PERIOD - 1 : random.nextLong(PERIOD), 1000),
                 seed);
         net.net.delay(0, 0);
@@ -64,7 +64,7 @@ class RumorsTheoryTest {
         "1000, PUSH_PULL, 1, 9.1511, 0.5012, 8",
         "1000, PUSH_PULL, 3, 5.0615, 0.2402, 8",
     })
-    void synchronousRounds(int n, Exchange direction, int fanout, double mean, double sd, int runs) {
+    void synchronousRounds(int n, GossipMode direction, int fanout, double mean, double sd, int runs) {
         double measured = LongStream.range(0, runs)
                 .mapToDouble(run -> periods(net(n, direction, fanout, true, SEED + 7919L * run), n))
                 .average()
@@ -83,7 +83,7 @@ class RumorsTheoryTest {
         "1000, PULL, 1, 9.91, 1.28, 10",
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
-    void periodsWithRandomPhase(int n, Exchange direction, int fanout, double mean, double sd, int runs) {
+    void periodsWithRandomPhase(int n, GossipMode direction, int fanout, double mean, double sd, int runs) {
         double measured = LongStream.range(0, runs)
                 .mapToDouble(run -> periods(net(n, direction, fanout, false, SEED + 7919L * run), n))
                 .average()
@@ -111,7 +111,7 @@ class RumorsTheoryTest {
         double mean = sum / 400;
         double variance = squares / 400 - mean * mean;
         for (int run = 0; run < runs; run++)
-            measured += periods(net(n, Exchange.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
+            measured += periods(net(n, GossipMode.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
         assertThat(measured).isCloseTo(mean, within(4 * Math.sqrt(variance * (1.0 / runs + 1.0 / 400))));
     }
 
@@ -147,7 +147,7 @@ class RumorsTheoryTest {
 
     @ParameterizedTest(name = "{0}, K={1}: one payload per delivery")
     @CsvSource({"PUSH, 1", "PUSH, 3", "PULL, 1", "PULL, 3", "PUSH_PULL, 1", "PUSH_PULL, 3"})
-    void aPayloadMovesOncePerDeliveryInSynchronousRounds(Exchange direction, int fanout) {
+    void aPayloadMovesOncePerDeliveryInSynchronousRounds(GossipMode direction, int fanout) {
         RumorNet net = net(1000, direction, fanout, true, SEED);
         periods(net, 1000);
         assertThat(net.payloads).isEqualTo(999);

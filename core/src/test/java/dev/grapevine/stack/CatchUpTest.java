@@ -2,9 +2,9 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.protocol.Mark;
 import dev.grapevine.protocol.ProtocolNet;
-import dev.grapevine.stack.CatchUp.Had;
+import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.stack.InitialSync.Had;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,10 +14,11 @@ class CatchUpTest {
     private static final int WRITER = 0;
 
     /** Only the writer has its second message. */
-    private final ProtocolNet<CatchUp.Message, CatchUp.Await, CatchUp> net = new ProtocolNet<>(
-            CatchUp.Message::decode,
-            (self, random) -> new CatchUp(
-                    () -> List.of(new Had(40, new Mark(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
+    private final ProtocolNet<InitialSync.Message, InitialSync.Await, InitialSync> net = new ProtocolNet<>(
+            InitialSync.Message::decode,
+            (self, random) -> new InitialSync(
+                    () -> List.of(new Had(
+                            40, new SequenceRange(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
                     had -> had.mark().last() == 1),
             3);
 
@@ -25,7 +26,7 @@ class CatchUpTest {
     void aNewcomerDoesNotWaitForWhatOnlyADeadMemberHad() {
         net.add(4);
         net.run(SECOND);
-        ProtocolNet.Reply reply = net.ask(3, new CatchUp.Await(60 * SECOND));
+        ProtocolNet.Reply reply = net.ask(3, new InitialSync.Await(60 * SECOND));
         net.run(SECOND / 2);
         assertThat(reply.isDone()).as("the writer may still send it").isFalse();
         net.crash(WRITER);

@@ -8,18 +8,18 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
-import dev.grapevine.query.Questioned;
-import dev.grapevine.rpc.CallCommand;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.query.QueryReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.rumor.RumorMessage;
-import dev.grapevine.state.Context;
 import dev.grapevine.state.Origin;
 import dev.grapevine.state.Segment;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateMessage;
 import dev.grapevine.state.StateReplica;
+import dev.grapevine.state.VersionVector;
 import dev.grapevine.swim.HyParView;
 import dev.grapevine.swim.Members;
 import dev.grapevine.swim.Message;
@@ -76,7 +76,7 @@ class ExtremeValuesTest {
     private static final class Net extends NodeNet {
         final Set<String> received = new HashSet<>();
         final Map<String, Sample> samples = new LinkedHashMap<>();
-        private final Protocols protocols = new Protocols(settings(0, null), Members.random(1));
+        private final ProtocolDispatcher protocols = new ProtocolDispatcher(settings(0, null), Members.random(1));
         private int round;
 
         Net() {
@@ -88,18 +88,19 @@ class ExtremeValuesTest {
 
         /** Names the sender of what follows on a stream. */
         byte[] introduction(int node) {
-            return packet(0, new Message.Known(nodes.get(node).membership().self()));
+            return packet(
+                    0, new Message.MemberRecord(nodes.get(node).membership().self()));
         }
 
         private void speak(int node) {
             byte[] word = word(node);
-            command(node, new Gossip(word));
-            command(node, new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, word));
-            command(node, new StateCommand.Write(StateKey.fact("n" + node, "k" + round), word, null, false));
+            command(node, new PublishRumor(word));
+            command(node, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, word));
+            command(node, new StateCommand.Write(StateKey.nodeState("n" + node, "k" + round), word, null, false));
             command(node, new StateCommand.Write(new StateKey("", "s", "k" + node), word, null, true));
-            command(node, new QueryCommand.Ask("q", word, Map.of(), 0));
+            command(node, new QueryCommand.Start("q", word, Map.of(), 0));
             command(node, new AggregateCommand.Contribute("load", node));
-            command(node, new CallCommand.Call("n" + (node + 1) % NODES, "h", "", word, SECOND));
+            command(node, new RpcCommand.Request("n" + (node + 1) % NODES, "h", "", word, SECOND));
         }
 
         private byte[] word(int node) {
@@ -108,9 +109,9 @@ class ExtremeValuesTest {
 
         /** Makes the nodes send as many kinds of messages as possible. */
         void bustle() {
-            command(0, new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[(1 << 20) + 1]));
+            command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[(1 << 20) + 1]));
             command(1, new StateCommand.Write(new StateKey("", "s", "large"), new byte[1 << 20], null, true));
-            command(2, new CatchUp.Await(SECOND));
+            command(2, new InitialSync.Await(SECOND));
             run(10 * SECOND);
             for (int i = 0; i < NODES; i++) {
                 away = i;
@@ -139,7 +140,7 @@ class ExtremeValuesTest {
                     if (entry == null || !Arrays.equals(entry.latest().value().bytes(), word(j)))
                         broken.add("n" + i + " lacks the entry of n" + j);
                     for (int k = 0; k <= round; k += Math.max(1, round)) {
-                        var fact = node.state().store().get(StateKey.fact("n" + j, "k" + k));
+                        var fact = node.state().store().get(StateKey.nodeState("n" + j, "k" + k));
                         if (fact == null || !fact.hasValue()) broken.add("n" + i + " lacks fact " + k + " of n" + j);
                     }
                 }
@@ -152,7 +153,7 @@ class ExtremeValuesTest {
             switch (event) {
                 case Rumor rumor -> received(node, "rumor", rumor.payload());
                 case TopicEvent.Delivered message -> received(node, "topic", message.bytes());
-                case Questioned question -> received(node, "query", question.payload());
+                case QueryReceived question -> received(node, "query", question.payload());
                 default -> {}
             }
         }
@@ -164,7 +165,8 @@ class ExtremeValuesTest {
         @Override
         void sent(int from, int to, byte[] packet) {
             if (protocols == null || (packet[0] & 4) != 0) return; // it begins with an introduction
-            ByteBuffer body = ByteBuffer.wrap(packet, Envelope.CLEAR_BYTES, packet.length - Envelope.CLEAR_BYTES);
+            ByteBuffer body = ByteBuffer.wrap(
+                    packet, Envelope.PLAINTEXT_OVERHEAD_BYTES, packet.length - Envelope.PLAINTEXT_OVERHEAD_BYTES);
             while (body.hasRemaining()) {
                 int type = Wire.u8(body);
                 int length = (int) Wire.varint(body);
@@ -257,7 +259,7 @@ class ExtremeValuesTest {
                     case "int[]" -> new int[] {1};
                     case "long[]" -> new long[] {1};
                     case "byte[]" -> new byte[name.equals("votes") ? VOTES : 1];
-                    case "Context" -> Context.of((Origin) parts.get(Origin.class.getName()), 1);
+                    case "Context" -> VersionVector.of((Origin) parts.get(Origin.class.getName()), 1);
                     case "CodedSymbols" -> create(of, new Class<?>[] {int.class, int.class}, 0, 1);
                     default -> throw new AssertionError("no value for " + type + " " + name);
                 });
@@ -288,9 +290,9 @@ class ExtremeValuesTest {
     private static byte[] packet(int type, @Nullable Object message) {
         Envelope envelope = new Envelope("c", null, 7);
         ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable some ? some.sizeBytes() : 0));
-        envelope.open(packet);
-        if (message != null) new Part(type, (Encodable) message).put(packet); // a stream begins without
-        envelope.close(packet, 0);
+        envelope.beginPacket(packet);
+        if (message != null) new TypedMessage(type, (Encodable) message).put(packet); // a stream begins without
+        envelope.finishPacket(packet, 0);
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
@@ -382,7 +384,7 @@ class ExtremeValuesTest {
         StateReplica owner = net.nodes.get(1).state();
         long most = (1L << 60) - 1;
         List<Segment> claims = List.of(
-                new Segment(owner.factsOrigin(), 0, most, 0, 0, List.of()),
+                new Segment(owner.nodeStateOrigin(), 0, most, 0, 0, List.of()),
                 new Segment(owner.sharedOrigin(), 0, most, 0, 0, List.of()));
         StateMessage claim = new StateMessage.Delta(claims, false);
         for (int to : new int[] {0, 3}) net.send(2, to, packet(33, claim));

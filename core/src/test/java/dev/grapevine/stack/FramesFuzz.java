@@ -22,12 +22,12 @@ public final class FramesFuzz {
     }
 
     private static List<ByteBuffer> cut(byte[] input, int step) {
-        Frames frames = new Frames(MAX);
+        FrameDecoder frames = new FrameDecoder(MAX);
         List<ByteBuffer> packets = new ArrayList<>();
         try {
             for (int at = 1; at < input.length; at += step) {
                 frames.add(ByteBuffer.wrap(input, at, Math.min(step, input.length - at)));
-                if (frames.heldBytes() > Math.max(2 * input.length, Frames.HEADER_BYTES + MAX + step))
+                if (frames.heldBytes() > Math.max(2 * input.length, FrameDecoder.HEADER_BYTES + MAX + step))
                     throw new AssertionError("holds " + frames.heldBytes() + " of " + input.length + " bytes");
                 for (ByteBuffer packet; (packet = frames.next()) != null; ) {
                     byte[] copy = new byte[packet.remaining()];

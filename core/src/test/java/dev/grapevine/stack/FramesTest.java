@@ -26,7 +26,7 @@ class FramesTest {
     void packetsAreReadWholeFromAnyPiecesOfAStream(int pieceBytes) {
         int[] lengths = {1, 300, 2, 1000, 5, 5, 700};
         ByteBuffer stream = stream(lengths);
-        Frames frames = new Frames(1000);
+        FrameDecoder frames = new FrameDecoder(1000);
         List<Integer> seen = new ArrayList<>();
         while (stream.hasRemaining()) {
             int size = Math.min(pieceBytes, stream.remaining());
@@ -45,7 +45,7 @@ class FramesTest {
     @Test
     void aLengthOutOfRangeIsMalformed() {
         for (int length : new int[] {0, -1, 11, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
-            Frames frames = new Frames(10);
+            FrameDecoder frames = new FrameDecoder(10);
             frames.add(ByteBuffer.allocate(4).putInt(length).flip());
             assertThatThrownBy(frames::next).isInstanceOf(MalformedPacketException.class);
         }
@@ -53,7 +53,7 @@ class FramesTest {
 
     @Test
     void memoryGrowsWithReceivedBytesNotWithAnnouncedLengths() {
-        Frames frames = new Frames(1 << 30);
+        FrameDecoder frames = new FrameDecoder(1 << 30);
         frames.add(ByteBuffer.allocate(4).putInt(1 << 30).flip());
         for (int i = 0; i < 100; i++) frames.add(ByteBuffer.allocate(10));
         assertThat(frames.next()).isNull();

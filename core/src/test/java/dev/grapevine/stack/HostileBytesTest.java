@@ -15,7 +15,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message;
 import dev.grapevine.wire.Envelope;
-import dev.grapevine.wire.Envelope.Purpose;
+import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
@@ -55,7 +55,7 @@ class HostileBytesTest {
     private NodeMachine acquainted(@Nullable KeyRing keys) {
         NodeMachine node = node(0, keys);
         give(node, new Input.Tick());
-        for (int i = 1; i <= 20; i++) give(node, datagram(packet(keys, i, new Message.Known(member(i)))));
+        for (int i = 1; i <= 20; i++) give(node, datagram(packet(keys, i, new Message.MemberRecord(member(i)))));
         assertThat(node.membership().liveMembers()).isEqualTo(21);
         return node;
     }
@@ -67,10 +67,10 @@ class HostileBytesTest {
     private static byte[] packet(@Nullable KeyRing keys, long salt, Message... messages) {
         Envelope envelope = new Envelope("c", keys, salt);
         ByteBuffer packet = ByteBuffer.allocate(4096);
-        envelope.open(packet);
-        for (Message message : messages) Part.of(message).put(packet);
-        if (keys == null) envelope.close(packet, 0);
-        else envelope.close(packet, 0, Purpose.MEMBER, false, Contacts.identity(NODE), -1);
+        envelope.beginPacket(packet);
+        for (Message message : messages) TypedMessage.of(message).put(packet);
+        if (keys == null) envelope.finishPacket(packet, 0);
+        else envelope.finishPacket(packet, 0, Binding.MEMBER, false, PeerSessions.identity(NODE), -1);
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
@@ -132,9 +132,9 @@ class HostileBytesTest {
                 .allMatch(answer -> ((Effect.SendDatagram) answer).packet().remaining() <= 25);
         assertThat(effects.list().stream()
                         .filter(Effect.Publish.class::isInstance)
-                        .map(effect -> ((NodeEvent.Refused) ((Effect.Publish) effect).event()).reason()))
+                        .map(effect -> ((NodeEvent.PacketsRejected) ((Effect.Publish) effect).event()).reason()))
                 .as("the application is told once of each reason that keeps a node out")
-                .containsExactlyInAnyOrder(Reason.UNKNOWN_VERSION, Reason.OTHER_CLUSTER, Reason.WRONG_PROTECTION);
+                .containsExactlyInAnyOrder(Reason.UNKNOWN_VERSION, Reason.OTHER_CLUSTER, Reason.ENCRYPTION_MISMATCH);
         assertThat(badPackets(node)).isEqualTo(runs);
         assertThat(node.goodPackets()).isEqualTo(20);
         assertThat(node.membership().members()).isEqualTo(before);
@@ -145,7 +145,7 @@ class HostileBytesTest {
                 Reason.UNKNOWN_VERSION,
                 Reason.OTHER_CLUSTER,
                 Reason.BAD_CHECKSUM,
-                Reason.WRONG_PROTECTION))
+                Reason.ENCRYPTION_MISMATCH))
             assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
     }
 
@@ -160,7 +160,7 @@ class HostileBytesTest {
         for (int i = 0; i < runs; i++) give(node, datagram(damaged(packets[random.nextInt(packets.length)], random)));
         assertThat(badPackets(node)).isEqualTo(runs);
         assertThat(node.membership().members()).isEqualTo(before);
-        for (Reason reason : List.of(Reason.UNKNOWN_KEY, Reason.BAD_SEAL, Reason.WRONG_PROTECTION))
+        for (Reason reason : List.of(Reason.UNKNOWN_KEY, Reason.DECRYPTION_FAILED, Reason.ENCRYPTION_MISMATCH))
             assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
     }
 
@@ -176,13 +176,13 @@ class HostileBytesTest {
         int runs = 250_000;
         for (int i = 0; i < runs; i++) {
             byte[] good = packets[random.nextInt(packets.length)];
-            byte[] body = Arrays.copyOfRange(good, Envelope.CLEAR_BYTES, good.length);
+            byte[] body = Arrays.copyOfRange(good, Envelope.PLAINTEXT_OVERHEAD_BYTES, good.length);
             int changes = random.nextInt(4);
             for (int c = 0; c < changes; c++) body[random.nextInt(body.length)] = (byte) random.nextInt();
-            ByteBuffer packet = ByteBuffer.allocate(body.length + Envelope.CLEAR_BYTES);
-            envelope.open(packet);
+            ByteBuffer packet = ByteBuffer.allocate(body.length + Envelope.PLAINTEXT_OVERHEAD_BYTES);
+            envelope.beginPacket(packet);
             packet.put(body);
-            envelope.close(packet, 0);
+            envelope.finishPacket(packet, 0);
             now += random.nextInt(3) == 0 ? random.nextLong(200_000_000L) : 0;
             node.handle(new Input.Datagram(address(random.nextInt(30)), packet.flip()), now, effects);
             effects.clear();
@@ -198,12 +198,12 @@ class HostileBytesTest {
     @Test
     void oneBadMessageSpoilsItsWholePacket() {
         NodeMachine node = acquainted(null);
-        byte[] two = packet(null, 1, new Message.Known(member(99)), new Message.Nack(1));
+        byte[] two = packet(null, 1, new Message.MemberRecord(member(99)), new Message.Nack(1));
         Envelope envelope = new Envelope("c", null, 1);
         ByteBuffer cut = ByteBuffer.allocate(100);
-        envelope.open(cut);
-        cut.put(two, Envelope.CLEAR_BYTES, two.length - Envelope.CLEAR_BYTES - 1);
-        envelope.close(cut, 0);
+        envelope.beginPacket(cut);
+        cut.put(two, Envelope.PLAINTEXT_OVERHEAD_BYTES, two.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
+        envelope.finishPacket(cut, 0);
         give(node, new Input.Datagram(address(1), cut.flip()));
         assertThat(node.badPackets(Reason.TRUNCATED)).isOne();
         assertThat(node.membership().members()).doesNotContain(member(99));
@@ -216,10 +216,10 @@ class HostileBytesTest {
         NodeMachine node = acquainted(null);
         Envelope envelope = new Envelope("c", null, 1);
         ByteBuffer packet = ByteBuffer.allocate(200);
-        envelope.open(packet);
+        envelope.beginPacket(packet);
         packet.put((byte) 200).put((byte) 3).put(new byte[] {1, 2, 3});
-        Part.of(new Message.Known(member(99))).put(packet);
-        envelope.close(packet, 0);
+        TypedMessage.of(new Message.MemberRecord(member(99))).put(packet);
+        envelope.finishPacket(packet, 0);
         give(node, new Input.Datagram(address(1), packet.flip()));
         assertThat(node.membership().members()).contains(member(99));
     }
@@ -237,13 +237,14 @@ class HostileBytesTest {
     void aBadPacketClosesItsStream() {
         NodeMachine node = acquainted(null);
         give(node, new Input.StreamAccepted(-1, address(7)));
-        byte[] bad = packet(null, 1, new Message.Known(member(99)));
+        byte[] bad = packet(null, 1, new Message.MemberRecord(member(99)));
         bad[bad.length - 1] ^= 1;
         node.handle(new Input.StreamBytes(-1, frame(bad)), 2, effects);
         assertThat(effects.list()).containsExactly(new Effect.CloseStream(-1));
         effects.clear();
         // Later bytes on the stream do not count either.
-        node.handle(new Input.StreamBytes(-1, frame(packet(null, 1, new Message.Known(member(99))))), 3, effects);
+        node.handle(
+                new Input.StreamBytes(-1, frame(packet(null, 1, new Message.MemberRecord(member(99))))), 3, effects);
         assertThat(effects.list()).isEmpty();
         assertThat(node.membership().members()).doesNotContain(member(99));
         assertThat(node.badPackets(Reason.BAD_CHECKSUM)).isOne();
@@ -287,7 +288,7 @@ class HostileBytesTest {
         // Closing frees the memory.
         for (long stream = -1; stream >= -64; stream--) give(node, new Input.StreamClosed(stream, CloseReason.LOCAL));
         give(node, new Input.StreamAccepted(-100, address(7)));
-        give(node, new Input.StreamBytes(-100, frame(packet(null, 1, new Message.Known(member(99))))));
+        give(node, new Input.StreamBytes(-100, frame(packet(null, 1, new Message.MemberRecord(member(99))))));
         assertThat(node.membership().members()).contains(member(99));
     }
 }

@@ -34,8 +34,8 @@ public final class MembershipMessageFuzz {
     }
 
     private static ByteBuffer encode(Message message) {
-        ByteBuffer bytes = ByteBuffer.allocate(Part.of(message).sizeBytes());
-        Part.of(message).put(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(message).sizeBytes());
+        TypedMessage.of(message).put(bytes);
         if (bytes.hasRemaining()) throw new AssertionError("its size is not exact: " + message);
         return bytes.flip();
     }

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.HyParView;
 import dev.grapevine.swim.Message;
+import dev.grapevine.swim.Message.FailureReport;
 import dev.grapevine.swim.Message.Update;
-import dev.grapevine.swim.Message.Verdict;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
@@ -53,22 +53,22 @@ class MembershipMessageTest {
                 new Message.PingRequest(5, 6, address(1)),
                 new Message.PingRequest(5, 6, FULL.address()),
                 new Message.Nack(0xFFFF),
-                new Message.Accuse("a", 1, 2),
+                new Message.ConfirmRequest("a", 1, 2),
                 new Message.Join(member(1), address(2)),
                 new Message.Join(FULL, FULL.address()),
-                new Message.Seen(FULL.address()),
-                new Message.Views(FULL, new HyParView.Message.ForwardJoin(address(1), 6)),
-                new Message.Views(FULL, new HyParView.Message.Shuffle(address(1), List.of(FULL.address()), 6)),
+                new Message.ObservedAddress(FULL.address()),
+                new Message.Overlay(FULL, new HyParView.Message.ForwardJoin(address(1), 6)),
+                new Message.Overlay(FULL, new HyParView.Message.Shuffle(address(1), List.of(FULL.address()), 6)),
                 new Message.SyncRequest(4, new int[16]),
                 new Message.SyncRequest(8, new int[256]),
                 new Message.SyncSummary(5, 31, 1, -1, new int[0], new int[0]),
                 new Message.SyncSummary(8, 255, 0, 9, new int[] {1, 2}, new int[] {3, 4}),
                 new Message.SyncPull(new int[0]),
                 new Message.SyncPull(new int[] {-1, 0, 1}),
-                new Message.Known(FULL.as(Status.LEFT, 1)),
-                new Message.Duplicate(FULL, 86_400_000),
+                new Message.MemberRecord(FULL.withStatus(Status.LEFT, 1)),
+                new Message.NameConflict(FULL, 86_400_000),
                 new Message.Announce(0, 0, -1, Message.Announce.Kind.JOINED, List.of(), List.of()),
-                new Message.Announce(1, 2, 3, Message.Announce.Kind.WELCOMED, List.of(member(1)), List.of()),
+                new Message.Announce(1, 2, 3, Message.Announce.Kind.JOINED_SINGLY, List.of(member(1)), List.of()),
                 new Message.Announce(
                         0xFFFF,
                         Long.MIN_VALUE,
@@ -78,26 +78,26 @@ class MembershipMessageTest {
                         List.of(member(2))),
                 new Update.Alive(FULL, 255),
                 new Update.Suspect("a", 1, 2, "b", 3),
-                new Update.Failed("a", 1, 2, new Verdict("j", List.of(), List.of(), 0, 0), 3),
+                new Update.Failed("a", 1, 2, new FailureReport("j", List.of(), List.of(), 0, 0), 3),
                 new Update.Failed("a", 1, 2, verdict(), 0),
                 new Update.Left("a", 1, 2, "operator", 9));
     }
 
-    private static Verdict verdict() {
-        return new Verdict(
+    private static FailureReport verdict() {
+        return new FailureReport(
                 "judge",
                 List.of("a", "b", "c", "d"),
                 List.of(
-                        new Verdict.Probe(Path.DATAGRAM, Outcome.TIMEOUT, 200),
-                        new Verdict.Probe(Path.RELAY, Outcome.NACK, 0),
-                        new Verdict.Probe(Path.STREAM, Outcome.REFUSED, (1L << 40) - 1)),
+                        new FailureReport.Probe(ProbeType.UDP, ProbeResult.TIMEOUT, 200),
+                        new FailureReport.Probe(ProbeType.INDIRECT, ProbeResult.NACK, 0),
+                        new FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, (1L << 40) - 1)),
                 8,
                 123_456);
     }
 
     private static ByteBuffer encoded(Message message) {
         ByteBuffer buffer = ByteBuffer.allocate(4096);
-        Part.of(message).put(buffer);
+        TypedMessage.of(message).put(buffer);
         return buffer.flip();
     }
 
@@ -112,7 +112,7 @@ class MembershipMessageTest {
     @MethodSource("messages")
     void aMessageIsReadAsWrittenAndItsSizeIsExact(Message message) {
         ByteBuffer packet = encoded(message);
-        assertThat(Part.of(message).sizeBytes()).isEqualTo(packet.remaining());
+        assertThat(TypedMessage.of(message).sizeBytes()).isEqualTo(packet.remaining());
         Message back = decoded(packet);
         assertThat(packet.hasRemaining()).isFalse();
         // Records with arrays have no value equality, so compare their bytes.
@@ -161,8 +161,10 @@ class MembershipMessageTest {
     @Test
     void aProbeAndItsAnswerKeepTheIdleBudget() {
         // docs/protocols/native.md: sequences of a probe take at most two bytes.
-        assertThat(Part.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes()).isEqualTo(12);
-        assertThat(Part.of(new Message.Ack((1 << 14) - 1, 0)).sizeBytes()).isEqualTo(4);
+        assertThat(TypedMessage.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
+                .isEqualTo(12);
+        assertThat(TypedMessage.of(new Message.Ack((1 << 14) - 1, 0)).sizeBytes())
+                .isEqualTo(4);
     }
 
     private static void isMalformed(int type, int... body) {

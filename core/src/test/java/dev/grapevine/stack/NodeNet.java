@@ -9,7 +9,7 @@ import dev.grapevine.core.Command;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -82,9 +82,9 @@ class NodeNet {
                 keys,
                 secret,
                 membership,
-                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),
-                PartSettings.DEFAULT);
+                ProtocolSettings.DEFAULT);
     }
 
     /** A node sends a packet, as a datagram or on a stream. */
@@ -94,7 +94,7 @@ class NodeNet {
     void published(int node, Event event) {}
 
     void command(int node, Command command) {
-        give(node, new Input.Commanded(++order, command));
+        give(node, new Input.CommandReceived(++order, command));
     }
 
     /** Sends a datagram. */
@@ -107,7 +107,7 @@ class NodeNet {
         long stream = - ++order;
         plan(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
         for (byte[] packet : packets) {
-            ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER_BYTES + packet.length);
+            ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + packet.length);
             plan(
                     to,
                     1,
@@ -166,7 +166,7 @@ class NodeNet {
                 End peer = streams.get(new End(node, stream));
                 if (peer == null) return;
                 byte[] frame = bytes.array();
-                sent(node, peer.node(), Arrays.copyOfRange(frame, Frames.HEADER_BYTES, frame.length));
+                sent(node, peer.node(), Arrays.copyOfRange(frame, FrameDecoder.HEADER_BYTES, frame.length));
                 plan(peer.node(), 1, new Input.StreamBytes(peer.stream(), bytes));
                 plan(node, 1, new Input.StreamDrained(stream));
             }

@@ -31,7 +31,7 @@ class NodeStreamsTest {
 
     private record Blob(int size) implements Encodable {
         @Override
-        public Blob pass(Fields f) {
+        public Blob visitFields(Fields f) {
             f.raw(new byte[size], size);
             return this;
         }
@@ -40,7 +40,7 @@ class NodeStreamsTest {
     private final List<String> reports = new ArrayList<>();
     private final Effects effects = new Effects();
     private final Envelope envelope = new Envelope("c", null, 1);
-    private final Contacts contacts = new Contacts(envelope, Long.MAX_VALUE);
+    private final PeerSessions contacts = new PeerSessions(envelope, Long.MAX_VALUE);
     private final PacketWriter writer = new PacketWriter(envelope, contacts, new UpdateQueue(), () -> 1);
     private final NodeStreams streams = new NodeStreams(
             new NodeStreams.Receiver() {
@@ -100,7 +100,7 @@ class NodeStreamsTest {
 
     private static List<Integer> types(Effect written) {
         ByteBuffer frame = ((Effect.WriteStream) written).bytes().duplicate();
-        frame.position(Frames.HEADER_BYTES);
+        frame.position(FrameDecoder.HEADER_BYTES);
         ByteBuffer body = new Envelope("c", null, 2).body(frame);
         List<Integer> types = new ArrayList<>();
         while (body.hasRemaining()) {
@@ -158,9 +158,10 @@ class NodeStreamsTest {
     }
 
     private ByteBuffer frame(int bodyBytes) {
-        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER_BYTES + Envelope.CLEAR_BYTES + bodyBytes);
-        envelope.open(frame.putInt(Envelope.CLEAR_BYTES + bodyBytes));
-        envelope.close(frame.put(new byte[bodyBytes]), Frames.HEADER_BYTES);
+        ByteBuffer frame =
+                ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + Envelope.PLAINTEXT_OVERHEAD_BYTES + bodyBytes);
+        envelope.beginPacket(frame.putInt(Envelope.PLAINTEXT_OVERHEAD_BYTES + bodyBytes));
+        envelope.finishPacket(frame.put(new byte[bodyBytes]), FrameDecoder.HEADER_BYTES);
         return frame.flip();
     }
 

@@ -29,23 +29,23 @@ public final class PacketFuzz {
                         .create(1));
         give(node, new Input.Tick(), 0);
         Envelope envelope = new Envelope("fuzz", null, 2);
-        ByteBuffer packet = ByteBuffer.allocate(Frames.HEADER_BYTES + envelope.overheadBytes() + body.length);
+        ByteBuffer packet = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes() + body.length);
         packet.putInt(envelope.overheadBytes() + body.length);
-        envelope.open(packet);
+        envelope.beginPacket(packet);
         packet.put(body);
-        envelope.close(packet, Frames.HEADER_BYTES);
+        envelope.finishPacket(packet, FrameDecoder.HEADER_BYTES);
         packet.flip();
 
-        give(node, new Input.Datagram(PEER, packet.duplicate().position(Frames.HEADER_BYTES)), 1);
+        give(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
         long bad = badPackets(node);
         if (bad + node.goodPackets() != 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
         if (bad == 1 && node.membership().liveMembers() != 1)
             throw new AssertionError("a bad packet changed the table");
         give(node, new Input.StreamAccepted(-1, PEER), 2);
-        ByteBuffer start = ByteBuffer.allocate(Frames.HEADER_BYTES + envelope.overheadBytes());
+        ByteBuffer start = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes());
         start.putInt(envelope.overheadBytes());
-        envelope.open(start);
-        envelope.close(start, Frames.HEADER_BYTES);
+        envelope.beginPacket(start);
+        envelope.finishPacket(start, FrameDecoder.HEADER_BYTES);
         give(node, new Input.StreamBytes(-1, start.flip()), 3); // the sender is no longer a stranger
         give(node, new Input.StreamBytes(-1, packet), 3);
         if (badPackets(node) != 2 * bad) throw new AssertionError("a stream is judged unlike a datagram");

@@ -59,9 +59,9 @@ class PartialViewTest {
     }
 
     private static byte[] bytes(HyParView.Message message) {
-        Message around = new Message.Views(member(1), message);
-        ByteBuffer bytes = ByteBuffer.allocate(Part.of(around).sizeBytes());
-        Part.of(around).put(bytes);
+        Message around = new Message.Overlay(member(1), message);
+        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(around).sizeBytes());
+        TypedMessage.of(around).put(bytes);
         assertThat(bytes.hasRemaining()).isFalse();
         return Arrays.copyOfRange(bytes.array(), 2, bytes.capacity());
     }
@@ -75,9 +75,9 @@ class PartialViewTest {
         Envelope envelope = new Envelope("c", null, 1);
         if (message instanceof Message.Join) Newcomer.prove(node, envelope, address(from), effects);
         ByteBuffer packet = ByteBuffer.allocate(2048);
-        envelope.open(packet);
-        Part.of(message).put(packet);
-        envelope.close(packet, 0);
+        envelope.beginPacket(packet);
+        TypedMessage.of(message).put(packet);
+        envelope.finishPacket(packet, 0);
         node.handle(new Input.Datagram(address(from), packet.flip()), 1, effects);
         List<HyParView.Message> answers = new ArrayList<>();
         for (Effect effect : effects.list()) {
@@ -88,7 +88,7 @@ class PartialViewTest {
                 int type = Wire.u8(body);
                 int length = (int) Wire.varint(body);
                 ByteBuffer one = body.slice(body.position(), length);
-                if (type < 32 && Message.decode(type, one, member -> member) instanceof Message.Views views)
+                if (type < 32 && Message.decode(type, one, member -> member) instanceof Message.Overlay views)
                     answers.add(views.message());
                 body.position(body.position() + length);
             }
@@ -120,14 +120,14 @@ class PartialViewTest {
     void endlessJoinsFillOnlyTheViews() {
         for (int i = 2; i < 5000; i++) give(i, new Message.Join(member(i), address(1)));
         assertThat(neighbors()).hasSize(5);
-        assertThat(node.membership().reserve()).hasSize(30);
+        assertThat(node.membership().passiveView()).hasSize(30);
     }
 
     @Test
     void anotherProcessAtANeighboursAddressIsNotThatNeighbour() {
         give(2, new Message.Join(member(2), address(1)));
         Member heir = new Member("heir", 9, 0, Status.ALIVE, address(2), Tags.NONE, 1, 1);
-        give(2, new Message.Known(heir));
+        give(2, new Message.MemberRecord(heir));
         assertThat(node.membership().member("m2")).isNull();
         give(2, new Message.Join(heir, address(1)));
         assertThat(node.membership().member("heir")).isEqualTo(heir);
@@ -146,7 +146,7 @@ class PartialViewTest {
             try {
                 Message message = Message.decode(VIEWS, ByteBuffer.wrap(bytes), member -> member);
                 ByteBuffer again = ByteBuffer.allocate(1_000);
-                Part.of(message).put(again);
+                TypedMessage.of(message).put(again);
                 Wire.varint(again.flip().position(1));
                 assertThat(Message.decode(VIEWS, again, member -> member)).isEqualTo(message);
                 good++;

@@ -18,7 +18,7 @@ class RelaysTest {
 
     private record Number(int value) implements Encodable {
         @Override
-        public Number pass(Fields f) {
+        public Number visitFields(Fields f) {
             return new Number(f.i32(value));
         }
     }
@@ -26,9 +26,9 @@ class RelaysTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 9, 50, 300})
     void everyMemberReceivesEachMessageOnceAndSoon(int nodes) {
-        ProtocolNet<Relays.Message, Relays.SendToAll, Relays> net = new ProtocolNet<>(
-                body -> Relays.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
-                (self, random) -> new Relays(BYTES_PER_SECOND, true),
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(nodes);
         net.delay(1_000_000, 1_000_000);
@@ -36,12 +36,12 @@ class RelaysTest {
         List<Integer> receivers = new ArrayList<>();
         net.observe(new ProtocolNet.Observer<>() {
             @Override
-            public void sent(int from, int to, Relays.Message message, int sizeBytes) {
+            public void sent(int from, int to, TreeBroadcast.Message message, int sizeBytes) {
                 assertThat(message.origin()).isEqualTo(net.address(nodes / 2));
                 receivers.add(to);
             }
         });
-        net.ask(nodes / 2, new Relays.SendToAll(33, new Number(5)));
+        net.ask(nodes / 2, new TreeBroadcast.SendToAll(33, new Number(5)));
         net.run(6_000_000); // six hops
         assertThat(receivers).hasSize(nodes - 1).doesNotHaveDuplicates().doesNotContain(nodes / 2);
     }
@@ -49,13 +49,13 @@ class RelaysTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MIN_VALUE})
     void aFalsePartOfTheRingCausesAtMostOneMessageToEachMember(long length) {
-        ProtocolNet<Relays.Message, Relays.SendToAll, Relays> net = new ProtocolNet<>(
-                body -> Relays.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
-                (self, random) -> new Relays(BYTES_PER_SECOND, true),
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
-        Relays.Message forged = new Relays.Message(Address.loopback(1), length, 33, new Number(5));
+        TreeBroadcast.Message forged = new TreeBroadcast.Message(Address.loopback(1), length, 33, new Number(5));
         net.give(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isLessThan(50);
@@ -63,13 +63,13 @@ class RelaysTest {
 
     @Test
     void forgedMessagesCostEachNodeALimitedNumberOfBytesASecond() {
-        ProtocolNet<Relays.Message, Relays.SendToAll, Relays> net = new ProtocolNet<>(
-                body -> Relays.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
-                (self, random) -> new Relays(2_000, true),
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                (self, random) -> new TreeBroadcast(2_000, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
-        Relays.Message forged = new Relays.Message(net.address(4), -1, 33, new Number(5));
+        TreeBroadcast.Message forged = new TreeBroadcast.Message(net.address(4), -1, 33, new Number(5));
         for (int i = 0; i < 10_000; i++)
             net.give(3, new dev.grapevine.protocol.Protocol.Input.Received<>(Address.loopback(1), forged));
         net.run(100_000_000L);
@@ -83,9 +83,9 @@ class RelaysTest {
     /** A node announces another address. Until the others know it, they and the node disagree on its position. */
     @Test
     void aMessageEndsWhileMembersDisagreeOnAddresses() {
-        ProtocolNet<Relays.Message, Relays.SendToAll, Relays> net = new ProtocolNet<>(
-                body -> Relays.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
-                (self, random) -> new Relays(BYTES_PER_SECOND, true),
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
@@ -93,11 +93,11 @@ class RelaysTest {
         for (int node = 0; node < 5; node++) net.move(node, 1_000);
         net.observe(new ProtocolNet.Observer<>() {
             @Override
-            public void sent(int from, int to, Relays.Message message, int sizeBytes) {
+            public void sent(int from, int to, TreeBroadcast.Message message, int sizeBytes) {
                 assertThat(net.messages()).isLessThan(70 * 50);
             }
         });
-        for (int node = 0; node < 50; node++) net.ask(node, new Relays.SendToAll(33, new Number(5)));
+        for (int node = 0; node < 50; node++) net.ask(node, new TreeBroadcast.SendToAll(33, new Number(5)));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }

@@ -8,7 +8,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.state.Entry;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import org.junit.jupiter.api.Test;
@@ -22,14 +22,14 @@ class WriteTimeTest {
     void aWriteIsStampedWithItsOwnTime() {
         MembershipSettings lan = MembershipSettings.of(MembershipSettings.Profile.LAN);
         NodeMachine node = new NodeMachine(NodeNet.settings("c", "n", 1000, address(1), null, 1, lan), random(1));
-        StateKey key = StateKey.shared(Spaces.latest("config"), "mode");
+        StateKey key = StateKey.shared(Namespaces.lwwMap("config"), "mode");
         node.handle(new Input.WallClock(1_700_000_000_000L), 5_000_000, new Effects());
         node.handle(
-                new Input.Commanded(1, new StateCommand.Write(key, new byte[1], null, true)),
+                new Input.CommandReceived(1, new StateCommand.Write(key, new byte[1], null, true)),
                 905_000_000,
                 new Effects());
         Entry written = node.state().store().get(key);
         assertThat(written).isNotNull();
-        assertThat(written.latest().stamp() >>> 16).isEqualTo(1_700_000_000_900L);
+        assertThat(written.latest().timestamp() >>> 16).isEqualTo(1_700_000_000_900L);
     }
 }

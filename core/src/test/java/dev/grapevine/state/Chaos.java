@@ -20,12 +20,12 @@ final class Chaos {
         StateKey key = key(cluster, node, keys);
         Entry known = cluster.nodes[node].store().get(key);
         // Sometimes the author has seen less than the node.
-        Context context = key.isShared() && known != null && random.nextInt(3) == 0 ? older(known, random) : null;
+        VersionVector context = key.isShared() && known != null && random.nextInt(3) == 0 ? older(known, random) : null;
         int before = cluster.updates.size();
         if (random.nextInt(3) == 0) cluster.write(node, key, null, context);
         else cluster.write(node, key, value(random), context);
         if (cluster.updates.size() == before || random.nextInt(4) != 0) return;
-        Update update = cluster.updates.getLast();
+        LocalWrite update = cluster.updates.getLast();
         if (update.version() > 0) cluster.await(node, update, random.nextInt(3) - 1);
     }
 
@@ -33,8 +33,8 @@ final class Chaos {
         String name = "k" + cluster.random().nextInt(keys);
         return switch (cluster.random().nextInt(3)) {
             case 0 -> cluster.fact(node, name);
-            case 1 -> StateKey.shared(Spaces.shared("x"), name);
-            default -> StateKey.shared(Spaces.latest("x"), name);
+            case 1 -> StateKey.shared(Namespaces.multiValueMap("x"), name);
+            default -> StateKey.shared(Namespaces.lwwMap("x"), name);
         };
     }
 
@@ -46,8 +46,8 @@ final class Chaos {
         return large;
     }
 
-    private static Context older(Entry known, RandomGenerator random) {
-        Context seen = Context.EMPTY;
+    private static VersionVector older(Entry known, RandomGenerator random) {
+        VersionVector seen = VersionVector.EMPTY;
         for (Sibling each : known.siblings()) if (random.nextBoolean()) seen = seen.with(each.origin(), each.version());
         return seen;
     }

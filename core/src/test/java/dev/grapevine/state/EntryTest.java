@@ -40,7 +40,7 @@ class EntryTest {
         states.add(Entry.ABSENT);
         for (int step = 0; step < 15; step++) {
             int node = random.nextInt(3);
-            Context seen = random.nextBoolean()
+            VersionVector seen = random.nextBoolean()
                     ? nodes[node].context()
                     : states.get(random.nextInt(states.size())).context();
             nodes[node] = switch (random.nextInt(4)) {
@@ -77,8 +77,10 @@ class EntryTest {
 
     @Test
     void concurrentWritesAreSiblingsUntilAWriterHasSeenThem() {
-        Entry a = Entry.ABSENT.written(Context.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
-        Entry b = Entry.ABSENT.written(Context.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
+        Entry a =
+                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry b =
+                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
         Entry both = merge(a, b);
         assertThat(both.siblings()).hasSize(2);
         Entry replaced = both.written(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
@@ -88,7 +90,8 @@ class EntryTest {
 
     @Test
     void aWriteSurvivesARemovalThatDidNotSeeIt() {
-        Entry a = Entry.ABSENT.written(Context.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry a =
+                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
         Entry removed = a.removed(a.context(), ORIGINS.get(1), 1);
         Entry rewritten = a.written(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
         assertThat(merge(removed, a).isTombstone()).isTrue();

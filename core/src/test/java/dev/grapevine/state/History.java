@@ -20,7 +20,7 @@ final class History {
     private final Set<Dot> removals = new HashSet<>();
 
     /** Records a write; {@code before} is the entry at the node, {@code seen} what its author had seen. */
-    void wrote(Update update, Entry before, boolean removal) {
+    void wrote(LocalWrite update, Entry before, boolean removal) {
         Dot dot = new Dot(update.origin(), update.version());
         made.put(dot, update.key());
         if (removal) removals.add(dot);
@@ -31,7 +31,7 @@ final class History {
     }
 
     /** Records a removal of lost bytes; {@code after} is the resulting entry. */
-    void gaveUp(Update removal, Entry after) {
+    void gaveUp(LocalWrite removal, Entry after) {
         Dot dot = new Dot(removal.origin(), removal.version());
         Set<Dot> shown = new HashSet<>();
         for (Sibling each : after.siblings()) shown.add(new Dot(each.origin(), each.version()));
@@ -67,7 +67,7 @@ final class History {
     }
 
     /** Whether a store shows the update's value or a later one, or has removed it. */
-    boolean has(StateStore store, Update update) {
+    boolean has(StateStore store, LocalWrite update) {
         return has(store, update.key(), new Dot(update.origin(), update.version()), new HashSet<>());
     }
 
@@ -99,7 +99,7 @@ final class History {
         for (Map.Entry<StateKey, Entry> each : store.entries().entrySet())
             for (Sibling sibling : each.getValue().siblings())
                 for (Dot by : replacedBy.getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of()))
-                    if (store.seen(by.origin()) >= by.version())
+                    if (store.visibleVersion(by.origin()) >= by.version())
                         return each.getKey() + " shows " + sibling + ", which " + by + " replaced";
         return "";
     }

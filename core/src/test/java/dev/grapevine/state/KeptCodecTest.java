@@ -29,16 +29,20 @@ class KeptCodecTest {
         Sibling removal = new Sibling(A, 6, 1L << 40, Value.REMOVED);
         return List.of(
                 saved(StateKey.shared("mö", "short"), Entry.of(small)),
-                saved(StateKey.shared("mx", "k"), new Entry(Context.of(A, 3).with(B, 5), List.of(small, large))),
-                saved(StateKey.shared("lx", ""), new Entry(Context.of(A, 6), List.of(removal))),
-                saved(StateKey.shared("sx", "gone"), new Entry(Context.of(A, 6).with(B, 1), List.of())),
+                saved(
+                        StateKey.shared("mx", "k"),
+                        new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
+                saved(StateKey.shared("lx", ""), new Entry(VersionVector.of(A, 6), List.of(removal))),
+                saved(
+                        StateKey.shared("sx", "gone"),
+                        new Entry(VersionVector.of(A, 6).with(B, 1), List.of())),
                 new Saved(
                         StateKey.shared("mx", "on its way"),
-                        new Entry(Context.of(A, 8), List.of(new Sibling(A, 8, 0, absent))),
-                        new Entry(Context.of(A, 3).with(B, 5), List.of(small, large))),
+                        new Entry(VersionVector.of(A, 8), List.of(new Sibling(A, 8, 0, absent))),
+                        new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
                 new Saved(
                         StateKey.shared("mx", "new"),
-                        new Entry(Context.of(A, 9), List.of(new Sibling(A, 9, 0, absent))),
+                        new Entry(VersionVector.of(A, 9), List.of(new Sibling(A, 9, 0, absent))),
                         Entry.ABSENT));
     }
 
@@ -48,12 +52,12 @@ class KeptCodecTest {
 
     /** The same entry after it was stored and read again, with the bytes of its large values. */
     static Saved read(Saved kept) {
-        List<Stored> items = new ArrayList<>();
+        List<StorageRecord> items = new ArrayList<>();
         for (Sibling each : kept.known().siblings())
             if (each.value().id() != null && each.value().isPresent())
-                items.add(new Stored(
+                items.add(new StorageRecord(
                         KeptCodec.key(each.value().id()), each.value().bytes()));
-        items.add(new Stored(KeptCodec.key(kept.key()), KeptCodec.value(kept)));
+        items.add(new StorageRecord(KeptCodec.key(kept.key()), KeptCodec.value(kept)));
         Restoring disk = new Restoring("a");
         disk.add(items, true);
         assertThat(disk.isWhole()).isTrue();
@@ -91,15 +95,15 @@ class KeptCodecTest {
 
     @Test
     void aContextIsReadAsWrittenAndOtherBytesAreRefused() {
-        Context context = Context.of(A, 300).with(B, 1).with(new Origin("c", 1L << 40, true), 1L << 50);
+        VersionVector context = VersionVector.of(A, 300).with(B, 1).with(new Origin("c", 1L << 40, true), 1L << 50);
         byte[] good = context.bytes();
-        assertThat(Context.of(good)).isEqualTo(context);
-        assertThat(Context.of(Context.EMPTY.bytes())).isEqualTo(Context.EMPTY);
+        assertThat(VersionVector.of(good)).isEqualTo(context);
+        assertThat(VersionVector.of(VersionVector.EMPTY.bytes())).isEqualTo(VersionVector.EMPTY);
         int refused = 0;
         for (int i = 0; i < 50_000; i++) {
             try {
-                Context read = Context.of(damaged(good));
-                assertThat(Context.of(read.bytes())).isEqualTo(read);
+                VersionVector read = VersionVector.of(damaged(good));
+                assertThat(VersionVector.of(read.bytes())).isEqualTo(read);
             } catch (IllegalArgumentException e) {
                 assertThat(e).hasMessage("these bytes are no context of a read");
                 refused++;

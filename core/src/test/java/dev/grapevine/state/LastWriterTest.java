@@ -22,7 +22,7 @@ class LastWriterTest {
     }
 
     private static StateKey key(int key) {
-        return StateKey.shared(Spaces.latest("x"), "k" + key);
+        return StateKey.shared(Namespaces.lwwMap("x"), "k" + key);
     }
 
     /** Puts {@code value}, or removes if it is 0. */

@@ -44,7 +44,7 @@ class ManyLivesTest {
                     assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(60);
                 }
             if (life != 20 && life != LIVES) continue;
-            assertThat(Counters.value(cluster.nodes[1].store(), "visits")).isEqualTo(life);
+            assertThat(CounterState.value(cluster.nodes[1].store(), "visits")).isEqualTo(life);
             assertCheapWrites(life);
         }
         assertThat(sent / LIVES).as("bytes sent in a life").isLessThan(early / EARLY * 11 / 10);

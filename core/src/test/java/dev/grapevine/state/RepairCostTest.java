@@ -20,7 +20,7 @@ class RepairCostTest {
     private static final int ENTRIES = Integer.getInteger("grapevine.entries", 10_000);
 
     private static StateKey key(int i) {
-        return StateKey.shared(Spaces.shared("x"), "key" + i);
+        return StateKey.shared(Namespaces.multiValueMap("x"), "key" + i);
     }
 
     private static Saved saved(StateKey key, Entry entry) {
@@ -36,11 +36,12 @@ class RepairCostTest {
             long version = 2L + i / 3; // the first of each was removed
             byte[] value = ByteBuffer.allocate(8).putInt(i).array();
             items.add(saved(
-                    key(i), new Entry(Context.of(by, version), List.of(new Sibling(by, version, 0, Value.of(value))))));
+                    key(i),
+                    new Entry(VersionVector.of(by, version), List.of(new Sibling(by, version, 0, Value.of(value))))));
         }
         long last = 2L + (entries - 1) / 3;
-        Context seen = Context.EMPTY;
-        Context collected = Context.EMPTY;
+        VersionVector seen = VersionVector.EMPTY;
+        VersionVector collected = VersionVector.EMPTY;
         for (Origin each : writers) {
             seen = seen.with(each, last);
             if (forgotten) collected = collected.with(each, 1);
@@ -73,7 +74,8 @@ class RepairCostTest {
     @CsvSource({"false", "true"})
     void anEmptyJoinerReceivesEveryEntryOnce(boolean forgotten) {
         long began = System.nanoTime();
-        StateCluster cluster = pair(written(ENTRIES, forgotten), new Snapshot(List.of(), Context.EMPTY, Context.EMPTY));
+        StateCluster cluster =
+                pair(written(ENTRIES, forgotten), new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
         long madeMillis = (System.nanoTime() - began) / 1_000_000;
         long took = cluster.runUntilConverged(1200 * SECOND);
         assertThat(took).isGreaterThanOrEqualTo(0);
@@ -114,8 +116,8 @@ class RepairCostTest {
             // existing ones. A changed entry makes two differences, the old and the new one.
             List<Saved> items = new ArrayList<>(all.items());
             Origin by = new Origin("n100", 1, true);
-            Context seen = all.completed();
-            Context collected = Context.EMPTY;
+            VersionVector seen = all.completed();
+            VersionVector collected = VersionVector.EMPTY;
             for (int i = 0; i < differences; i++) {
                 int at = random.nextInt(items.size());
                 Sibling sibling = new Sibling(by, i + 1, 0, Value.of(new byte[8]));
@@ -124,14 +126,14 @@ class RepairCostTest {
                 else if (changed)
                     items.set(
                             at, saved(old.key(), old.known().written(old.known().context(), sibling)));
-                else items.add(saved(key(ENTRIES + i), new Entry(Context.of(by, i + 1), List.of(sibling))));
+                else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(by, i + 1), List.of(sibling))));
                 seen = seen.with(by, i + 1);
                 if (i % 2 == 0) collected = collected.with(by, i + 1);
             }
             StateCluster cluster = pair(new Snapshot(items, seen, collected), all);
             assertThat(cluster.runUntilConverged(200 * SECOND)).isGreaterThanOrEqualTo(0);
             cluster.runFor(10 * PERIOD);
-            assertThat(cluster.nodes[1].store().seen(by)).isEqualTo(differences);
+            assertThat(cluster.nodes[1].store().visibleVersion(by)).isEqualTo(differences);
             compared += cluster.comparedBytes;
             total += cluster.bytes;
         }

@@ -34,7 +34,7 @@ class ScuttlebuttSettingTest {
         int[] versions = new int[nodes];
         int counted = 0;
         Map<Origin, Integer> owners = new HashMap<>();
-        for (int i = 0; i < nodes; i++) owners.put(cluster.nodes[i].factsOrigin(), i);
+        for (int i = 0; i < nodes; i++) owners.put(cluster.nodes[i].nodeStateOrigin(), i);
         List<Second> seconds = new ArrayList<>();
         for (int second = 0; second < length; second++) {
             int rate = second >= 120 ? 0 : second >= 25 && second < 75 ? 2 : 1;
@@ -47,7 +47,7 @@ class ScuttlebuttSettingTest {
                 cluster.runFor(SECOND / 10);
                 // Flow control makes writes wait, and waiting writes of one key become a single update.
                 for (; counted < cluster.updates.size(); counted++) {
-                    Update update = cluster.updates.get(counted);
+                    LocalWrite update = cluster.updates.get(counted);
                     int owner = owners.getOrDefault(update.origin(), 0);
                     if (update.version() <= versions[owner]) continue;
                     versions[owner] = (int) update.version();
@@ -59,7 +59,7 @@ class ScuttlebuttSettingTest {
             int stale = 0;
             for (StateReplica node : cluster.nodes)
                 for (int owner = 0; owner < nodes; owner++) {
-                    int seen = (int) node.store().seen(cluster.nodes[owner].factsOrigin());
+                    int seen = (int) node.store().visibleVersion(cluster.nodes[owner].nodeStateOrigin());
                     if (seen >= versions[owner]) continue;
                     double age = (cluster.nowNanos - made[owner][seen + 1]) / (double) SECOND;
                     max = Math.max(max, age);

@@ -243,7 +243,7 @@ class SmallCasesTest {
 
     /** Applies what {@link Repairs} concludes from a comparison of all entries. */
     private static void compare(StateStore from, StateStore to) {
-        Context completed = from.logs.vector(Set.of(), log -> log.complete);
+        VersionVector completed = from.logs.vector(Set.of(), log -> log.complete);
         TreeSet<StateKey> keys = new TreeSet<>();
         for (StateStore each : List.of(from, to)) {
             keys.addAll(each.entries().keySet());
@@ -258,7 +258,7 @@ class SmallCasesTest {
         for (Sibling each : entry.siblings()) {
             Value value = each.value();
             if (value.id() != null) value = Value.absent(value.id());
-            siblings.add(new Sibling(each.origin(), each.version(), each.stamp(), value));
+            siblings.add(new Sibling(each.origin(), each.version(), each.timestamp(), value));
         }
         return new Entry(entry.context(), siblings);
     }
@@ -281,7 +281,7 @@ class SmallCasesTest {
             for (Entry entry : store.entries().values())
                 for (Sibling each : entry.siblings())
                     for (long by : at.replaced.getOrDefault(each, Set.of()))
-                        if (store.seen(origin((int) (by / 1000))) >= by % 1000)
+                        if (store.visibleVersion(origin((int) (by / 1000))) >= by % 1000)
                             throw new AssertionError(each.origin() + ":" + each.version() + " came back:" + at.way);
             for (Entry entry : store.pending.values())
                 for (Sibling each : entry.siblings())

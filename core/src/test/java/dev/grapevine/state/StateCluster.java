@@ -5,10 +5,10 @@ import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.state.StateMessage.Encoded;
 import dev.grapevine.wire.Hash;
 import java.nio.ByteBuffer;
@@ -46,18 +46,18 @@ final class StateCluster {
     }
 
     /** A wait that ended. */
-    record Seen(int node, Update update, int wanted, SeenBy seen) {}
+    record Seen(int node, LocalWrite update, int wanted, ReplicationProgress seen) {}
 
     final History history = new History();
     final List<Seen> seen = new ArrayList<>();
     final List<String> refusals = new ArrayList<>();
     final List<StateEvent> published = new ArrayList<>();
-    final List<Update> updates = new ArrayList<>();
+    final List<LocalWrite> updates = new ArrayList<>();
     final StateReplica[] nodes;
     final boolean[] up;
     final int[] group; // nodes of one group reach each other
     final StateSettings settings;
-    final Map<String, Stored>[] disks;
+    final Map<String, StorageRecord>[] disks;
     final long[] storedBytes; // written to each disk so far
     long nowNanos;
     long bytes;
@@ -136,7 +136,7 @@ final class StateCluster {
         String name = "n" + (100 + node) + (freshNames ? "-" + lives[node] : "");
         nodes[node] = new StateReplica(name, lives[node], settings, own, store);
         Member self = new Member(name, lives[node], 0, Status.ALIVE, address(node), Tags.NONE, 1, 1);
-        places[node] = new Place(node, self, Roster.EMPTY);
+        places[node] = new Place(node, self, MemberSnapshot.EMPTY);
         up[node] = true;
         wake[node] = Long.MAX_VALUE;
     }
@@ -144,9 +144,9 @@ final class StateCluster {
     /** Starts a new process of a node with what its earlier ones stored since their first call of this method. */
     void restartFromDisk(int node) {
         start(node, new StateStore());
-        nodes[node].keep();
-        List<Stored> disk = List.copyOf(disks[node].values());
-        give(node, new Input.Commanded<>(0, new StateCommand.Restore(disk, true, false)));
+        nodes[node].enablePersistence();
+        List<StorageRecord> disk = List.copyOf(disks[node].values());
+        give(node, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
         tellMembers(node);
         membershipChanged();
     }
@@ -182,21 +182,21 @@ final class StateCluster {
         livesKnown[node] = lives.clone();
         for (int i = 0; i < nodes.length; i++) {
             Status status = up[i] && group[i] == group[node] ? Status.ALIVE : Status.FAILED;
-            String name = nodes[i].factsOrigin().node();
+            String name = nodes[i].nodeStateOrigin().node();
             members.add(new Member(name, lives[i], 0, status, address(i), Tags.NONE, 1, 1));
         }
         Member self = members.get(node);
-        places[node] = new Place(node, self, Roster.of(members, self.name()));
+        places[node] = new Place(node, self, MemberSnapshot.of(members, self.name()));
         give(node, new Input.Tick<>());
     }
 
     /** What a node sees of its surroundings. */
-    private final class Place implements Moment {
+    private final class Place implements ProtocolContext {
         final int node;
         final Member self;
-        final Roster roster;
+        final MemberSnapshot roster;
 
-        Place(int node, Member self, Roster roster) {
+        Place(int node, Member self, MemberSnapshot roster) {
             this.node = node;
             this.self = self;
             this.roster = roster;
@@ -226,38 +226,38 @@ final class StateCluster {
         }
 
         @Override
-        public boolean isSeeking() {
+        public boolean isJoining() {
             return seeking == node;
         }
 
         @Override
         public int liveMembers() {
-            return roster.others().size() + 1;
+            return roster.livePeers().size() + 1;
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             throw new AssertionError("replicated state draws its peers from the roster");
         }
 
         @Override
-        public Roster roster() {
+        public MemberSnapshot snapshot() {
             return roster;
         }
 
         @Override
-        public Roster rosterNow() {
+        public MemberSnapshot freshSnapshot() {
             return roster;
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return datagramBytes;
         }
     }
 
     /** With the 13 bytes that the log adds to each record. */
-    static long sizeBytes(Stored item) {
+    static long sizeBytes(StorageRecord item) {
         byte[] value = item.value();
         return 13L + item.key().length + (value == null ? 0 : value.length);
     }
@@ -269,7 +269,7 @@ final class StateCluster {
     // ---- commands ----
 
     StateKey fact(int node, String name) {
-        return StateKey.fact(nodes[node].factsOrigin().node(), name);
+        return StateKey.nodeState(nodes[node].nodeStateOrigin().node(), name);
     }
 
     void put(int node, StateKey key, byte[] value) {
@@ -280,14 +280,14 @@ final class StateCluster {
         write(node, key, null, null);
     }
 
-    void write(int node, StateKey key, byte @Nullable [] value, @Nullable Context context) {
+    void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
         Entry known = nodes[node].store().get(key);
         before.put(++id, visible(known, context));
         byte[] seen = context == null ? null : context.bytes();
-        ask(node, new StateCommand.Write(key, value, seen, key.space().startsWith("l")));
+        ask(node, new StateCommand.Write(key, value, seen, key.namespace().startsWith("l")));
     }
 
-    private static Entry visible(@Nullable Entry known, @Nullable Context context) {
+    private static Entry visible(@Nullable Entry known, @Nullable VersionVector context) {
         if (known == null) return Entry.ABSENT;
         if (context == null) return known;
         List<Sibling> replaced = new ArrayList<>();
@@ -297,17 +297,17 @@ final class StateCluster {
 
     void count(int node, String counter, long by) {
         id++;
-        ask(node, new StateCommand.Count(counter, by));
+        ask(node, new StateCommand.Increment(counter, by));
     }
 
-    void await(int node, Update update, int members) {
+    void await(int node, LocalWrite update, int members) {
         id++;
-        ask(node, new StateCommand.Await(update, members));
+        ask(node, new StateCommand.AwaitReplication(update, members));
     }
 
     private void ask(int node, StateCommand command) {
         asked.put(id, command);
-        give(node, new Input.Commanded<>(id, command));
+        give(node, new Input.CommandReceived<>(id, command));
     }
 
     // ---- time ----
@@ -346,28 +346,29 @@ final class StateCluster {
                 }
                 carry(node, to.port() - 1, encoded, stream);
             }
-            case Effect.SendToAll<StateMessage>(StateMessage message) -> {
+            case Effect.Broadcast<StateMessage>(StateMessage message) -> {
                 byte[] encoded = ((Encoded) message).bytes();
                 for (int to = 0; to < nodes.length; to++) if (to != node) carry(node, to, encoded, false);
             }
-            case Effect.Renew<StateMessage>() -> throw new AssertionError("no test needs a new generation");
+            case Effect.NewGeneration<StateMessage>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<StateMessage>(Event event) -> published(node, (StateEvent) event);
-            case Effect.Answer<StateMessage>(long over, Object result) -> {
+            case Effect.Complete<StateMessage>(long over, Object result) -> {
                 StateCommand command = asked.remove(over);
-                if (result instanceof SeenBy by && command instanceof StateCommand.Await await) ended(node, await, by);
-                if (!(result instanceof Update update)) return;
+                if (result instanceof ReplicationProgress by && command instanceof StateCommand.AwaitReplication await)
+                    ended(node, await, by);
+                if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
                 Entry replaced = before.remove(over);
                 if (command instanceof StateCommand.Write write && update.version() > 0)
                     history.wrote(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
             }
-            case Effect.Refuse<StateMessage>(long refused, String reason) -> refusals.add(reason);
+            case Effect.Reject<StateMessage>(long refused, String reason) -> refusals.add(reason);
         }
     }
 
     private void published(int node, StateEvent event) {
-        if (event instanceof StateEvent.Keep(List<Stored> items)) {
-            for (Stored each : items) {
+        if (event instanceof StateEvent.Persist(List<StorageRecord> items)) {
+            for (StorageRecord each : items) {
                 String key = HexFormat.of().formatHex(each.key());
                 storedBytes[node] += sizeBytes(each);
                 if (each.value() == null) disks[node].remove(key);
@@ -376,10 +377,10 @@ final class StateCluster {
             return;
         }
         published.add(event);
-        if (event instanceof StateEvent.FactsDied(String owner, long life, int keys))
+        if (event instanceof StateEvent.NodeStateExpired(String owner, long life, int keys))
             newest.remove(node + "/" + lives[node] + " hears of " + new Origin(owner, life, false));
         if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) inOrder(node, changed);
-        if (event instanceof StateEvent.Lost(Update removal)) {
+        if (event instanceof StateEvent.ValueLost(LocalWrite removal)) {
             Entry after = nodes[node].store().get(removal.key());
             if (after != null) history.gaveUp(removal, after);
         }
@@ -396,29 +397,29 @@ final class StateCluster {
             throw new AssertionError(line + " " + version + " after " + before + ": " + changed);
     }
 
-    private void ended(int node, StateCommand.Await await, SeenBy by) {
+    private void ended(int node, StateCommand.AwaitReplication await, ReplicationProgress by) {
         Origin origin = await.key().isShared()
-                ? Origin.writer(await.life())
-                : new Origin(await.key().owner(), await.life(), false);
-        Update update = new Update(await.key(), origin, await.version());
+                ? Origin.writer(await.runId())
+                : new Origin(await.key().owner(), await.runId(), false);
+        LocalWrite update = new LocalWrite(await.key(), origin, await.version());
         int having = 0;
         for (int i = 0; i < nodes.length; i++)
-            if (by.members().contains(nodes[i].factsOrigin().node())
+            if (by.members().contains(nodes[i].nodeStateOrigin().node())
                     && (livesKnown[node][i] != lives[i] // an earlier process had it
                             || history.has(nodes[i].store(), update))) having++;
-        if (having < by.seen())
+        if (having < by.replicas())
             throw new AssertionError(
                     update + ": " + by + " was told, but only " + having + " have it: " + describe(update));
         seen.add(new Seen(node, update, await.members(), by));
     }
 
-    private String describe(Update update) {
+    private String describe(LocalWrite update) {
         StringBuilder text = new StringBuilder();
         for (StateReplica node : nodes)
             text.append('\n')
-                    .append(node.factsOrigin())
+                    .append(node.nodeStateOrigin())
                     .append(" has seen ")
-                    .append(node.store().seen(update.origin()))
+                    .append(node.store().visibleVersion(update.origin()))
                     .append(" and has ")
                     .append(node.store().get(update.key()));
         return text.toString();
@@ -455,7 +456,7 @@ final class StateCluster {
         long began = nowNanos;
         while (nowNanos - began < mostNanos) {
             if (isConverged()) return nowNanos - began;
-            runFor(settings.periodNanos() / 10);
+            runFor(settings.intervalNanos() / 10);
         }
         return isConverged() ? nowNanos - began : -1;
     }

@@ -121,7 +121,7 @@ class StateClusterTest {
         }
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         for (StateReplica node : cluster.nodes) {
-            assertThat(Counters.value(node.store(), "visits")).isEqualTo(sum);
+            assertThat(CounterState.value(node.store(), "visits")).isEqualTo(sum);
             assertThat(node.store().size()).isEqualTo(5); // one per node, not per process
         }
     }
@@ -138,7 +138,7 @@ class StateClusterTest {
                 for (StateKey key : new StateKey[] {shared, cluster.fact(1, "role")})
                     assertThat(each.store().get(key).latest().value().bytes()).isEqualTo(text(value));
             List<Segment> claims = new ArrayList<>();
-            for (Origin origin : new Origin[] {cluster.nodes[1].factsOrigin(), cluster.nodes[1].sharedOrigin()})
+            for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
                 claims.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
             cluster.give(0, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(claims, false)));
         }
@@ -149,15 +149,15 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(PERIOD), 1);
         for (int key = 0; key < 20; key++) cluster.put(1, cluster.fact(1, "k" + key), text("one"));
         cluster.runFor(10 * SECOND);
-        Origin facts = cluster.nodes[1].factsOrigin();
+        Origin facts = cluster.nodes[1].nodeStateOrigin();
         int rewritten = 0;
         for (int second = 0; second < 600; second++) {
-            long before = cluster.nodes[1].store().seen(facts);
+            long before = cluster.nodes[1].store().visibleVersion(facts);
             Segment claim = new Segment(facts, 0, before + 1000, 0, 0, List.of());
             StateMessage message = new StateMessage.Delta(List.of(claim), false);
             cluster.give(0, new Input.Received<>(StateCluster.address(2), message));
             cluster.runFor(SECOND);
-            if (cluster.nodes[1].store().seen(facts) > before) rewritten++;
+            if (cluster.nodes[1].store().visibleVersion(facts) > before) rewritten++;
         }
         assertThat(rewritten).isBetween(5, 25);
         cluster.put(1, cluster.fact(1, "k0"), text("two"));
@@ -222,7 +222,7 @@ class StateClusterTest {
         cluster.seeking = -1;
         cluster.heal();
         cluster.runFor(20 * SECOND);
-        assertThat(cluster.seen).hasSize(2).allMatch(each -> each.seen().seen() >= 2);
+        assertThat(cluster.seen).hasSize(2).allMatch(each -> each.seen().replicas() >= 2);
     }
 
     /** Messages may overtake each other here. Then a node requests the earlier update, which takes two delays more. */
@@ -231,7 +231,7 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(50, StateCluster.settings(PERIOD), 1);
         for (int round = 0; round < 20; round++) {
             int writer = cluster.random().nextInt(50);
-            cluster.put(writer, StateKey.shared(Spaces.latest("x"), "k"), text("value " + round));
+            cluster.put(writer, StateKey.shared(Namespaces.lwwMap("x"), "k"), text("value " + round));
             cluster.put(writer, cluster.fact(writer, "round"), text("value " + round));
             cluster.count(writer, "visits", 1);
             cluster.runFor(3 * cluster.mostNanos);
@@ -274,10 +274,10 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD, 100_000), 1);
         byte[] value = new byte[3_000_000];
         cluster.random().nextBytes(value);
-        cluster.put(0, StateKey.shared(Spaces.shared("x"), "large"), value);
+        cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "large"), value);
         cluster.await(0, cluster.updates.getLast(), -1);
         cluster.put(0, cluster.fact(0, "load"), text("1"));
-        Update small = cluster.updates.getLast();
+        LocalWrite small = cluster.updates.getLast();
         cluster.await(0, small, -1);
         cluster.runFor(5 * SECOND);
         assertThat(cluster.seen).extracting(StateCluster.Seen::update).containsExactly(small);
@@ -286,7 +286,7 @@ class StateClusterTest {
     @Test
     void aTransferContinuesWhereItStoppedWhenItsSenderDies() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD, 500_000), 3);
-        StateKey key = StateKey.shared(Spaces.shared("x"), "large");
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "large");
         byte[] value = new byte[4_000_000];
         cluster.random().nextBytes(value);
         cluster.partition(0, 0, 1, 1);
@@ -308,17 +308,17 @@ class StateClusterTest {
     @Test
     void nodesGiveUpALargeValueThatDiedWithItsWriterAndServeNewcomers() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD, 100_000), 1);
-        StateKey key = StateKey.shared(Spaces.latest("x"), "large");
-        cluster.put(1, StateKey.shared(Spaces.shared("x"), "kept"), new byte[10]);
+        StateKey key = StateKey.shared(Namespaces.lwwMap("x"), "large");
+        cluster.put(1, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), new byte[10]);
         cluster.runFor(5 * SECOND);
         cluster.put(0, key, new byte[5_000_000]);
         while (cluster.nodes[2].store().pending.isEmpty()) cluster.runFor(PERIOD / 10);
         cluster.crash(0);
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.published).as("it may come back").noneMatch(event -> event instanceof StateEvent.Lost);
+        assertThat(cluster.published).as("it may come back").noneMatch(event -> event instanceof StateEvent.ValueLost);
         cluster.restart(0, new StateStore());
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.Lost);
+        assertThat(cluster.published).anyMatch(event -> event instanceof StateEvent.ValueLost);
         for (StateReplica node : cluster.nodes) assertThat(node.store().pending).isEmpty();
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         assertThat(cluster.nodes[0].store().size()).isEqualTo(1);
@@ -329,8 +329,8 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(1, StateCluster.settings(PERIOD), 1);
         StateKey key = cluster.fact(0, "key");
         cluster.put(0, key, text("new"));
-        List<Stored> disk = List.of(new Stored(KeptCodec.key(key), text("old")));
-        cluster.give(0, new Input.Commanded<>(0, new StateCommand.Restore(disk, true, false)));
+        List<StorageRecord> disk = List.of(new StorageRecord(KeptCodec.key(key), text("old")));
+        cluster.give(0, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
         assertThat(cluster.refusals).singleElement().asString().contains("before this node has any other");
         assertThat(cluster.nodes[0].store().get(key).latest().value().bytes()).isEqualTo(text("new"));
     }
@@ -338,7 +338,7 @@ class StateClusterTest {
     @Test
     void aRestartedNodeStillKnowsThatItForgotWhatWasReplaced() {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(PERIOD), 1);
-        StateKey key = StateKey.shared(Spaces.shared("x"), "key");
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "key");
         cluster.restartFromDisk(0);
         cluster.put(2, key, text("old"));
         cluster.runFor(5 * SECOND);
@@ -364,7 +364,8 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(PERIOD), 1);
         StateKey key = StateKey.shared("mx", "k");
         Origin writer = new Origin("gone", 1, true);
-        Entry second = new Entry(Context.of(writer, 2), List.of(new Sibling(writer, 2, 0, Value.of(text("two")))));
+        Entry second =
+                new Entry(VersionVector.of(writer, 2), List.of(new Sibling(writer, 2, 0, Value.of(text("two")))));
         Segment late = new Segment(writer, 1, 2, 0, 0, List.of(new Segment.Item(2, key, second)));
         StateMessage message = new StateMessage.Delta(List.of(late), false);
         for (int node = 0; node < 3; node++)
@@ -384,16 +385,16 @@ class StateClusterTest {
     @ValueSource(booleans = {false, true})
     void aNodeThatWasAwayForLongDoesNotBringBackWhatWasRemoved(boolean replaced) {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD), 1);
-        StateKey key = StateKey.shared(Spaces.shared("x"), "key");
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "key");
         cluster.put(0, key, text("old"));
-        cluster.put(0, StateKey.shared(Spaces.shared("x"), "kept"), text("kept"));
+        cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), text("kept"));
         cluster.runFor(5 * SECOND);
         StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
         cluster.remove(1, key);
-        cluster.put(2, StateKey.shared(Spaces.shared("x"), "kept"), text("new"));
+        cluster.put(2, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), text("new"));
         cluster.runFor(5 * SECOND);
         cluster.restart(1, new StateStore());
         cluster.runFor(120 * SECOND);
@@ -411,8 +412,8 @@ class StateClusterTest {
     @Test
     void aNewNodeThatFirstMetAnOutdatedOneDropsWhatWasRemoved() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD), 1);
-        StateKey key = StateKey.shared(Spaces.shared("x"), "key");
-        StateKey other = StateKey.shared(Spaces.shared("x"), "other");
+        StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "key");
+        StateKey other = StateKey.shared(Namespaces.multiValueMap("x"), "other");
         cluster.put(0, key, text("old"));
         cluster.runFor(5 * SECOND);
         StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
@@ -458,19 +459,19 @@ class StateClusterTest {
     @Test
     void aRestartWithStoredFactsLeavesNoGapForTheOthers() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(PERIOD, 20_000), 1);
-        List<Stored> disk = new ArrayList<>();
+        List<StorageRecord> disk = new ArrayList<>();
         for (int i = 0; i <= 1000; i++) {
             StateKey key = cluster.fact(0, "fact " + i);
             byte[] value = ("value " + i).getBytes(StandardCharsets.UTF_8);
             cluster.put(0, key, value);
-            if (i < 1000) disk.add(new Stored(KeptCodec.key(key), value)); // the last one is lost
+            if (i < 1000) disk.add(new StorageRecord(KeptCodec.key(key), value)); // the last one is lost
         }
         assertThat(cluster.runUntilConverged(120 * SECOND)).isGreaterThanOrEqualTo(0);
         cluster.crash(0);
         cluster.runFor(SECOND);
         cluster.published.clear();
         cluster.start(0, new StateStore());
-        cluster.give(0, new Input.Commanded<>(0, new StateCommand.Restore(disk, true, false)));
+        cluster.give(0, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
         cluster.membershipChanged();
         cluster.published.clear();
         StateKey last = cluster.fact(0, "fact 1000");

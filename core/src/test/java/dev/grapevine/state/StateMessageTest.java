@@ -24,17 +24,17 @@ class StateMessageTest {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
         Sibling stamped = new Sibling(B, 5, 1L << 40, Value.of(new byte[0]));
         Sibling large = new Sibling(A, 4, 0, Value.of(new byte[5000]));
-        Entry siblings = new Entry(Context.of(A, 3).with(B, 5), List.of(small, stamped));
-        Entry one = new Entry(Context.of(A, 4), List.of(large));
-        Entry removed = new Entry(Context.of(A, 6), List.of(new Sibling(A, 6, 1L << 40, Value.REMOVED)));
-        Entry gone = new Entry(Context.of(FACTS, 2), List.of());
+        Entry siblings = new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, stamped));
+        Entry one = new Entry(VersionVector.of(A, 4), List.of(large));
+        Entry removed = new Entry(VersionVector.of(A, 6), List.of(new Sibling(A, 6, 1L << 40, Value.REMOVED)));
+        Entry gone = new Entry(VersionVector.of(FACTS, 2), List.of());
         StateKey shared = StateKey.shared("mx", "k");
-        StateKey fact = StateKey.fact("a", "role");
-        List<Kept> kept = List.of(
-                new Kept(StateKey.shared("lx", "k"), removed),
-                new Kept(shared, siblings),
-                new Kept(fact, gone),
-                new Kept(shared, Entry.ABSENT));
+        StateKey fact = StateKey.nodeState("a", "role");
+        List<KeyedEntry> kept = List.of(
+                new KeyedEntry(StateKey.shared("lx", "k"), removed),
+                new KeyedEntry(shared, siblings),
+                new KeyedEntry(fact, gone),
+                new KeyedEntry(shared, Entry.ABSENT));
         ContentId id = Content.of(new byte[5000]).id();
         return List.of(
                 new StateMessage.Summary(new int[] {-1}, 9, 5, 6, List.of(new Mark(1, 2, 0), new Mark(-3, 400, 9))),
@@ -62,7 +62,12 @@ class StateMessageTest {
                 new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(fact, shared), new long[] {-3}),
                 new StateMessage.Entries(200, kept),
                 new StateMessage.Finished(
-                        7, 300, new long[] {5}, Context.of(A, 3), Context.of(FACTS, 1), Context.of(A, 9)),
+                        7,
+                        300,
+                        new long[] {5},
+                        VersionVector.of(A, 3),
+                        VersionVector.of(FACTS, 1),
+                        VersionVector.of(A, 9)),
                 new StateMessage.Transfer(new TransferMessage.Ask(id, 0, 1, true)));
     }
 

@@ -20,8 +20,8 @@ class StateStoreTest {
         here.remove(HERE, KEY, null);
         assertThat(here.garbage.collect(here.garbage.cut(10))).isOne();
         assertThat(here.known(KEY)).isEqualTo(Entry.ABSENT);
-        long version = there.put(THERE, KEY, Context.EMPTY, Value.of(new byte[] {2}), 0);
-        there.remove(THERE, KEY, Context.EMPTY.with(THERE, version));
+        long version = there.put(THERE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
+        there.remove(THERE, KEY, VersionVector.EMPTY.with(THERE, version));
         assertThat(there.known(KEY).siblings()).hasSize(1);
 
         here.merge(KEY, there.known(KEY));
@@ -72,12 +72,12 @@ class StateStoreTest {
         assertThat(anew.entries()).isEqualTo(here.entries()).containsOnlyKeys(KEY);
         assertThat(anew.pending).isEqualTo(here.pending).hasSize(2);
         assertThat(anew.logs.hash()).isEqualTo(here.logs.hash()).isEqualTo(there.logs.hash());
-        assertThat(anew.seen(THERE)).as("while values are missing").isLessThan(there.seen(THERE));
+        assertThat(anew.visibleVersion(THERE)).as("while values are missing").isLessThan(there.visibleVersion(THERE));
         anew.arrived(large.id(), large);
         Value other = Value.of(new byte[6000]);
         anew.arrived(other.id(), other);
         assertThat(anew.entries()).isEqualTo(there.entries());
-        assertThat(anew.seen(THERE)).isEqualTo(there.seen(THERE));
+        assertThat(anew.visibleVersion(THERE)).isEqualTo(there.visibleVersion(THERE));
     }
 
     // Large values are sent apart from their entries.
@@ -87,7 +87,7 @@ class StateStoreTest {
             siblings.add(new Sibling(
                     each.origin(),
                     each.version(),
-                    each.stamp(),
+                    each.timestamp(),
                     Value.absent(each.value().id())));
         return new Entry(entry.context(), siblings);
     }

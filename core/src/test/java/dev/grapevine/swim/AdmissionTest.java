@@ -70,7 +70,7 @@ class AdmissionTest {
         assertThat(sent(answer, Message.Announce.class)).containsOnlyKeys(address(1));
         assertThat(sent(answer, Message.Announce.class).get(address(1)).others())
                 .hasSize(4);
-        now += LAN.gossipNanos();
+        now += LAN.gossipIntervalNanos();
         tick();
         assertThat(sent(join(2), Message.Announce.class)).containsOnlyKeys(address(2));
     }
@@ -80,7 +80,7 @@ class AdmissionTest {
         join(1);
         for (int id = 2; id <= 6; id++) assertThat(join(id)).as("n%d waits", id).isEmpty();
         assertThat(seed.liveMembers()).isEqualTo(2);
-        now += LAN.gossipNanos() / 200;
+        now += LAN.gossipIntervalNanos() / 200;
         List<Effect> together = tick();
         assertThat(seed.liveMembers()).isEqualTo(7);
         Map<Address, Message.Announce> admits = sent(together, Message.Announce.class);
@@ -93,11 +93,11 @@ class AdmissionTest {
     void aRepeatedJoinIsAnsweredOnlyWhenTheTableIsOverdue() {
         join(1);
         for (int id = 2; id <= 6; id++) join(id);
-        now += LAN.gossipNanos() / 4;
+        now += LAN.gossipIntervalNanos() / 4;
         tick();
-        now += LAN.seedNanos() / 4;
+        now += LAN.seedRetryNanos() / 4;
         assertThat(sent(join(3), Message.Announce.class)).isEmpty();
-        now += LAN.seedNanos();
+        now += LAN.seedRetryNanos();
         assertThat(sent(join(3), Message.Announce.class)).containsKey(address(3));
     }
 
@@ -109,10 +109,10 @@ class AdmissionTest {
         int letIn = 0;
         for (int id = 1; id <= 60; id++) {
             if (sent(join(id), Message.Announce.class).containsKey(address(id))) letIn++;
-            now += LAN.gossipNanos() / 100;
+            now += LAN.gossipIntervalNanos() / 100;
         }
         assertThat(letIn).isEqualTo(letInAtOnce);
-        now += LAN.gossipNanos() / 4;
+        now += LAN.gossipIntervalNanos() / 4;
         tick();
         assertThat(seed.liveMembers()).isEqualTo(members + 60);
     }
@@ -122,7 +122,7 @@ class AdmissionTest {
         join(1);
         join(2);
         join(3);
-        now += LAN.gossipNanos() / 200;
+        now += LAN.gossipIntervalNanos() / 200;
         assertThat(sent(tick(), Message.Announce.class)).containsOnlyKeys(address(2), address(3));
     }
 
@@ -131,13 +131,13 @@ class AdmissionTest {
         know(11, 19);
         for (int id = 1; id <= 6; id++) {
             assertThat(sent(join(id), Message.Announce.class)).containsOnlyKeys(address(id));
-            now += LAN.gossipNanos() / 100;
+            now += LAN.gossipIntervalNanos() / 100;
         }
-        now += LAN.gossipNanos() / 8;
+        now += LAN.gossipIntervalNanos() / 8;
         Map<Address, Message.Announce> admits = sent(tick(), Message.Announce.class);
         assertThat(admits).as("eight branches").hasSize(8);
         for (Message.Announce admit : admits.values()) {
-            assertThat(admit.kind()).isEqualTo(Message.Announce.Kind.WELCOMED);
+            assertThat(admit.kind()).isEqualTo(Message.Announce.Kind.JOINED_SINGLY);
             assertThat(admit.members()).extracting(Member::name).containsExactly("n1", "n2", "n3", "n4", "n5", "n6");
             assertThat(admit.others()).isEmpty();
         }
@@ -149,9 +149,9 @@ class AdmissionTest {
         Input received = new Input.Received(
                 Route.datagram(address(1)),
                 new Message.Announce(
-                        0, 0, -1, Message.Announce.Kind.WELCOMED, List.of(member(3), member(30)), List.of()));
+                        0, 0, -1, Message.Announce.Kind.JOINED_SINGLY, List.of(member(3), member(30)), List.of()));
         assertThat(sent(give(seed, received), Message.Announce.class)).hasSize(8);
-        now += 11 * LAN.gossipNanos();
+        now += 11 * LAN.gossipIntervalNanos();
         assertThat(sent(give(seed, received), Message.Announce.class))
                 .as("kept and sent again")
                 .isEmpty();
@@ -204,7 +204,7 @@ class AdmissionTest {
             nodes.put(address(id), new Membership(member(id), LAN, random(id)));
             join(id);
         }
-        now += LAN.gossipNanos() / 200;
+        now += LAN.gossipIntervalNanos() / 200;
         ArrayDeque<Object[]> way = new ArrayDeque<>();
         Map<Address, Set<Address>> senders = new LinkedHashMap<>();
         Address deaf = address(newcomers / 2 + 1);
@@ -235,7 +235,7 @@ class AdmissionTest {
             Route route = stream != null ? new Route(from, -1) : Route.datagram(from);
             carry(give(node, new Input.Received(route, message)), way, to);
             if (!way.isEmpty()) continue;
-            now += LAN.gossipNanos() / 8;
+            now += LAN.gossipIntervalNanos() / 8;
             carry(tick(), way, address(0)); // the next part of a large group
         }
         int whole = 0;

@@ -135,14 +135,14 @@ class MemberTest {
     }
 
     private static Tags read(byte[] bytes) {
-        return Tags.NONE.pass(Fields.from(ByteBuffer.wrap(bytes)));
+        return Tags.NONE.visitFields(Fields.reader(ByteBuffer.wrap(bytes)));
     }
 
     @Test
     void theSizeOfAMemberIsThatOnTheWire() {
-        Member member = named("näme").with(Tags.of(Map.of("role", "db")), Member.MAX_INCARNATION);
-        Fields out = Fields.growing();
-        new Message.Known(member).pass(out);
+        Member member = named("näme").withTags(Tags.of(Map.of("role", "db")), Member.MAX_INCARNATION);
+        Fields out = Fields.growingWriter();
+        new Message.MemberRecord(member).visitFields(out);
         assertThat(MessageFields.sizeBytes(member)).isEqualTo(out.position());
     }
 
@@ -151,10 +151,10 @@ class MemberTest {
         Map<String, String> map = new HashMap<>();
         for (int i = 0; i < 30; i++) map.put("k" + i, "wert-ß" + i);
         Tags tags = Tags.of(map);
-        Fields out = Fields.growing();
-        tags.pass(out);
+        Fields out = Fields.growingWriter();
+        tags.visitFields(out);
         assertThat(out.position()).isEqualTo(tags.sizeBytes());
-        assertThat(read(out.done())).isEqualTo(tags).hasSameHashCodeAs(tags);
+        assertThat(read(out.toByteArray())).isEqualTo(tags).hasSameHashCodeAs(tags);
         assertThat(tags.asMap()).isEqualTo(map);
         for (byte[] bad : new byte[][] {
             {2, 1, 'b', 0, 1, 'a', 0}, {2, 1, 'a', 0, 1, 'a', 0}, {1, 0, 0}, {1, 1, 'a'}, {(byte) 171, 1}

@@ -14,8 +14,8 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Membership.Effect;
@@ -101,10 +101,10 @@ class MembershipTest {
                 "n" + id,
                 1000,
                 incarnation,
-                new Message.Verdict(
+                new Message.FailureReport(
                         "n9",
                         List.of("n8"),
-                        List.of(new Message.Verdict.Probe(Path.STREAM, Outcome.REFUSED, 12)),
+                        List.of(new Message.FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, 12)),
                         2,
                         700),
                 4);
@@ -135,7 +135,8 @@ class MembershipTest {
     @Test
     void aPingForAnEarlierNodeAtThisAddressIsAnsweredWithTheCurrentOne() {
         know(1);
-        assertThat(receive(1, new Message.Ping(77, 12345, 0))).containsExactly(send(1, new Message.Known(member(0))));
+        assertThat(receive(1, new Message.Ping(77, 12345, 0)))
+                .containsExactly(send(1, new Message.MemberRecord(member(0))));
     }
 
     @Test
@@ -167,7 +168,7 @@ class MembershipTest {
     /** Probes n1, which never answers. Returns all effects from the first ping to the end. */
     private List<Effect> probeInVain() {
         List<Effect> all = new ArrayList<>();
-        while (messages(all, Message.Accuse.class).isEmpty()) {
+        while (messages(all, Message.ConfirmRequest.class).isEmpty()) {
             assertThat(now).isLessThan(20 * SECOND);
             List<Effect> step = until(now + 10 * MS);
             all.addAll(step);
@@ -194,16 +195,18 @@ class MembershipTest {
                 .allMatch(request -> request.address().equals(address(1))
                         && request.target() == member(1).identityTag());
         assertThat(all.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
-        assertThat(messages(all, Message.Accuse.class)).hasSize(4).containsOnly(new Message.Accuse("n1", 1000, 0));
+        assertThat(messages(all, Message.ConfirmRequest.class))
+                .hasSize(4)
+                .containsOnly(new Message.ConfirmRequest("n1", 1000, 0));
         MemberChanged change = events(all, MemberChanged.class).getFirst();
         assertThat(change.kind()).isEqualTo(Kind.SUSPECTED);
         assertThat(change.evidence().source()).isEqualTo("n0");
         assertThat(change.evidence().observations())
-                .extracting(Observation::path, Observation::outcome)
+                .extracting(Observation::type, Observation::result)
                 .contains(
-                        org.assertj.core.groups.Tuple.tuple(Path.DATAGRAM, Outcome.TIMEOUT),
-                        org.assertj.core.groups.Tuple.tuple(Path.STREAM, Outcome.REFUSED),
-                        org.assertj.core.groups.Tuple.tuple(Path.RELAY, Outcome.NACK));
+                        org.assertj.core.groups.Tuple.tuple(ProbeType.UDP, ProbeResult.TIMEOUT),
+                        org.assertj.core.groups.Tuple.tuple(ProbeType.TCP, ProbeResult.REFUSED),
+                        org.assertj.core.groups.Tuple.tuple(ProbeType.INDIRECT, ProbeResult.NACK));
         assertThat(node.localHealth()).as("the host refused, so we are well").isZero();
         assertThat(status(1)).isEqualTo(Status.SUSPECT);
     }
@@ -220,10 +223,10 @@ class MembershipTest {
     @Test
     void anAccusedMemberIsProbedAtOnceByDatagramAndStream() {
         know(1, 2);
-        List<Effect> asked = receive(2, new Message.Accuse("n1", 1000, 0));
+        List<Effect> asked = receive(2, new Message.ConfirmRequest("n1", 1000, 0));
         assertThat(messages(asked, Message.Ping.class)).hasSize(1);
         assertThat(asked.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
-        assertThat(messages(receive(2, new Message.Accuse("n1", 1000, 0)), Message.Ping.class))
+        assertThat(messages(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), Message.Ping.class))
                 .as("once at a time")
                 .isEmpty();
     }
@@ -232,17 +235,17 @@ class MembershipTest {
     void anOutdatedAccusationIsAnsweredWithTheCurrentRecord() {
         know(2);
         receive(1, new Update.Alive(member(1, 1000, 3, Status.ALIVE), 0));
-        assertThat(receive(2, new Message.Accuse("n1", 1000, 2)))
-                .containsExactly(send(2, new Message.Known(member(1, 1000, 3, Status.ALIVE))));
-        assertThat(receive(2, new Message.Accuse("n1", 999, 9))).isEmpty();
-        assertThat(receive(2, new Message.Accuse("n7", 1000, 0))).isEmpty();
+        assertThat(receive(2, new Message.ConfirmRequest("n1", 1000, 2)))
+                .containsExactly(send(2, new Message.MemberRecord(member(1, 1000, 3, Status.ALIVE))));
+        assertThat(receive(2, new Message.ConfirmRequest("n1", 999, 9))).isEmpty();
+        assertThat(receive(2, new Message.ConfirmRequest("n7", 1000, 0))).isEmpty();
     }
 
     // ---- suspicion ----
 
     /** This node probes n1 in vain and suspects it. Its host accepts connections or cannot be reached. */
     private void suspectFirstHand(boolean accepts) {
-        int sequence = sequence(ping(receive(2, new Message.Accuse("n1", 1000, 0)), 1));
+        int sequence = sequence(ping(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), 1));
         if (accepts) give(new Input.StreamAccepted(address(1), sequence));
         else give(new Input.StreamFailed(address(1), sequence, CloseReason.UNREACHABLE));
         while (status(1) == Status.ALIVE) until(now + MS);
@@ -294,8 +297,8 @@ class MembershipTest {
     void aMemberWhoseHostRefusesConnectionsFailsAtOnceIfAnotherMemberAccusedIt() {
         know(1, 2, 3, 4, 5, 6);
         receive(2, suspect(1, 0, "n2"));
-        receive(2, new Message.Accuse("n1", 1000, 0));
-        int asked = sequence(ping(receive(3, new Message.Accuse("n3", 1000, 0)), 3));
+        receive(2, new Message.ConfirmRequest("n1", 1000, 0));
+        int asked = sequence(ping(receive(3, new Message.ConfirmRequest("n3", 1000, 0)), 3));
         List<Effect> all = new ArrayList<>();
         for (int sequence = asked - 1; sequence <= asked; sequence++)
             all.addAll(give(new Input.StreamFailed(address(1), sequence, CloseReason.REFUSED)));
@@ -414,10 +417,10 @@ class MembershipTest {
         receive(last, 0, 1, new Update.Alive(member(0, Member.MAX_GENERATION, 0, Status.ALIVE), 0));
         receive(last, 0, 1, new Update.Suspect("n0", Member.MAX_GENERATION, Member.MAX_INCARNATION, "n1", 0));
         for (Input input : List.of(
-                new Input.Commanded(new MemberCommand.SetTags(Tags.of(Map.of("a", "b")))),
-                new Input.Commanded(new MemberCommand.SetAddress(address(40))),
+                new Input.CommandReceived(new MemberCommand.SetTags(Tags.of(Map.of("a", "b")))),
+                new Input.CommandReceived(new MemberCommand.SetAddress(address(40))),
                 new Input.Paused(9 * SECOND),
-                new Input.Commanded(new MemberCommand.Leave()))) last.handle(input, 0, new ArrayList<>());
+                new Input.CommandReceived(new MemberCommand.Leave()))) last.handle(input, 0, new ArrayList<>());
         assertThat(last.self().status()).isEqualTo(Status.LEFT);
     }
 
@@ -434,7 +437,7 @@ class MembershipTest {
                     new Update.Left(name, Member.MAX_GENERATION, 0, name, 0),
                     new Update.Alive(member(about, 1000, Member.MAX_INCARNATION, Status.ALIVE), 0),
                     new Update.Alive(member(about, Member.MAX_GENERATION, 0, Status.ALIVE), 0),
-                    new Message.Known(member(about, Member.MAX_GENERATION, 0, Status.FAILED)),
+                    new Message.MemberRecord(member(about, Member.MAX_GENERATION, 0, Status.FAILED)),
                     new Message.Join(member(about, Member.MAX_GENERATION, 0, Status.ALIVE), address(0)),
                     new Message.Announce(
                             0,
@@ -443,7 +446,7 @@ class MembershipTest {
                             Message.Announce.Kind.RETURNED,
                             List.of(member(about, Member.MAX_GENERATION, 0, Status.ALIVE)),
                             List.of()),
-                    new Message.Accuse(name, 1000, Member.MAX_INCARNATION))) receive(2, message);
+                    new Message.ConfirmRequest(name, 1000, Member.MAX_INCARNATION))) receive(2, message);
         }
         assertThat(node.members()).isEqualTo(before);
     }
@@ -456,7 +459,7 @@ class MembershipTest {
 
     /** Another process with the name of {@code id}. */
     private static Member twin(int id, long generation) {
-        return member(id, generation, 0, Status.ALIVE).at(address(30), 0);
+        return member(id, generation, 0, Status.ALIVE).withAddress(address(30), 0);
     }
 
     private static int probed(List<Effect> effects, int target) {
@@ -470,7 +473,7 @@ class MembershipTest {
         assertThat(messages(asked, Message.Announce.class)).isEmpty();
         now += 40 * MS;
         assertThat(receive(1, new Message.Ack(probed(asked, 1), node.digest())))
-                .contains(send(30, new Message.Duplicate(member(1), Self.IN_COMPANY_MILLIS + 40)));
+                .contains(send(30, new Message.NameConflict(member(1), Self.IN_COMPANY_MILLIS + 40)));
         assertThat(node.member("n1")).isEqualTo(member(1));
     }
 
@@ -500,35 +503,37 @@ class MembershipTest {
         now = 100 * SECOND;
         List<Effect> all = receive(1, new Update.Alive(twin(0, 5000), 2));
         Member defended = member(0, 5001, 0, Status.ALIVE);
-        assertThat(all).contains(send(30, new Message.Duplicate(defended, Self.IN_COMPANY_MILLIS + 100_000)));
+        assertThat(all).contains(send(30, new Message.NameConflict(defended, Self.IN_COMPANY_MILLIS + 100_000)));
         assertThat(node.self()).isEqualTo(defended);
-        assertThat(events(receive(30, new Message.Duplicate(twin(0, 5000), 3_000)), MembershipEvent.Duplicate.class))
-                .containsExactly(new MembershipEvent.Duplicate(defended, twin(0, 5000), false, address(30)));
+        assertThat(events(
+                        receive(30, new Message.NameConflict(twin(0, 5000), 3_000)),
+                        MembershipEvent.NameConflict.class))
+                .containsExactly(new MembershipEvent.NameConflict(defended, twin(0, 5000), false, address(30)));
     }
 
     @Test
     void theNewerTwinJoinsOnceTheNameIsFree() {
         know(1);
-        List<Effect> lost = receive(1, new Message.Duplicate(twin(0, 1000), Self.IN_COMPANY_MILLIS + 60_000));
-        assertThat(events(lost, MembershipEvent.Duplicate.class))
-                .containsExactly(new MembershipEvent.Duplicate(twin(0, 1000), member(0), true, address(1)));
+        List<Effect> lost = receive(1, new Message.NameConflict(twin(0, 1000), Self.IN_COMPANY_MILLIS + 60_000));
+        assertThat(events(lost, MembershipEvent.NameConflict.class))
+                .containsExactly(new MembershipEvent.NameConflict(twin(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
         assertThat(receive(1, new Message.Ping(1, 0, 0))).isEmpty();
         List<Effect> later = until(now + 20 * SECOND);
         assertThat(messages(later, Message.Ping.class)).isEmpty();
         assertThat(messages(later, Message.Join.class)).isNotEmpty();
         receive(1, letsIn(member(0, 1001, 0, Status.ALIVE), member(1)));
-        assertThat(node.holderOfName()).isNull();
+        assertThat(node.conflictingMember()).isNull();
         assertThat(node.members()).containsExactly(member(0, 1001, 0, Status.ALIVE), member(1));
     }
 
     @Test
     void aLonelyNodeTakesItsNameBackAfterALongSilenceOfItsTwin() {
-        receive(30, new Message.Duplicate(twin(0, 1000), 60_000));
+        receive(30, new Message.NameConflict(twin(0, 1000), 60_000));
         until(now + 50 * SECOND);
-        assertThat(node.holderOfName()).isEqualTo(twin(0, 1000));
+        assertThat(node.conflictingMember()).isEqualTo(twin(0, 1000));
         until(now + 20 * SECOND);
-        assertThat(node.holderOfName()).isNull();
+        assertThat(node.conflictingMember()).isNull();
         assertThat(node.self().generation()).isEqualTo(1001);
     }
 
@@ -536,16 +541,16 @@ class MembershipTest {
     void exactlyOneOfTwoEquallyOldTwinsStays() {
         Membership one = node(member(0));
         Membership other = node(twin(0, 1000));
-        List<Effect> answers = receive(one, 0, 30, new Message.Duplicate(other.self(), 0));
-        for (Message.Duplicate answer : messages(answers, Message.Duplicate.class)) receive(other, 0, 0, answer);
-        assertThat(one.holderOfName() == null).isNotEqualTo(other.holderOfName() == null);
+        List<Effect> answers = receive(one, 0, 30, new Message.NameConflict(other.self(), 0));
+        for (Message.NameConflict answer : messages(answers, Message.NameConflict.class)) receive(other, 0, 0, answer);
+        assertThat(one.conflictingMember() == null).isNotEqualTo(other.conflictingMember() == null);
     }
 
     @Test
     void aNodeOutbidsANewerGenerationOfItselfAtItsOwnAddress() {
         List<Effect> all = receive(1, new Update.Alive(member(0, 5000, 9, Status.ALIVE), 0));
         assertThat(node.self()).isEqualTo(member(0, 5001, 0, Status.ALIVE));
-        assertThat(events(all, MembershipEvent.Duplicate.class)).isEmpty();
+        assertThat(events(all, MembershipEvent.NameConflict.class)).isEmpty();
     }
 
     @Test
@@ -566,10 +571,10 @@ class MembershipTest {
         Evidence evidence = change.evidence();
         assertThat(evidence.source()).isEqualTo("n9");
         assertThat(evidence.confirmers()).containsExactly("n8");
-        assertThat(evidence.toldBy()).isEqualTo(address(2));
+        assertThat(evidence.receivedFrom()).isEqualTo(address(2));
         assertThat(evidence.hops()).isEqualTo(4);
         assertThat(evidence.observations())
-                .containsExactly(new Observation("n9", Path.STREAM, "", Outcome.REFUSED, -1, 12 * MS));
+                .containsExactly(new Observation("n9", ProbeType.TCP, "", ProbeResult.REFUSED, -1, 12 * MS));
         assertThat(receive(2, failed(1, 0))).as("known already").isEmpty();
         assertThat(node.liveMembers()).isEqualTo(2);
     }
@@ -605,9 +610,9 @@ class MembershipTest {
     @Test
     void aChangeOfAddressOrTagsIsAnUpdate() {
         know(1);
-        Member moved = member(1).at(address(31), 1);
+        Member moved = member(1).withAddress(address(31), 1);
         assertThat(kinds(receive(31, new Update.Alive(moved, 0)))).containsExactly(Kind.UPDATED);
-        Member tagged = moved.with(Tags.of(Map.of("role", "db")), 2);
+        Member tagged = moved.withTags(Tags.of(Map.of("role", "db")), 2);
         assertThat(kinds(receive(31, new Update.Alive(tagged, 0)))).containsExactly(Kind.UPDATED);
         assertThat(node.members()).contains(tagged);
     }
@@ -615,10 +620,10 @@ class MembershipTest {
     @Test
     void newTagsOrAddressesRaiseTheIncarnationOfThisNode() {
         Tags tags = Tags.of(Map.of("role", "db"));
-        give(new Input.Commanded(new MemberCommand.SetTags(tags)));
-        assertThat(node.self()).isEqualTo(member(0).with(tags, 1));
-        give(new Input.Commanded(new MemberCommand.SetAddress(address(40))));
-        assertThat(node.self()).isEqualTo(member(0).with(tags, 1).at(address(40), 2));
+        give(new Input.CommandReceived(new MemberCommand.SetTags(tags)));
+        assertThat(node.self()).isEqualTo(member(0).withTags(tags, 1));
+        give(new Input.CommandReceived(new MemberCommand.SetAddress(address(40))));
+        assertThat(node.self()).isEqualTo(member(0).withTags(tags, 1).withAddress(address(40), 2));
     }
 
     @Test
@@ -629,8 +634,8 @@ class MembershipTest {
                 .as("stale")
                 .isEmpty();
         long left = now;
-        assertThat(kinds(until(left + LAN.rememberLeftNanos() - 1))).doesNotContain(Kind.FORGOTTEN);
-        assertThat(kinds(until(left + LAN.rememberLeftNanos()))).contains(Kind.FORGOTTEN);
+        assertThat(kinds(until(left + LAN.tombstoneTimeoutNanos() - 1))).doesNotContain(Kind.REAPED);
+        assertThat(kinds(until(left + LAN.tombstoneTimeoutNanos()))).contains(Kind.REAPED);
         assertThat(node.why("n1")).isEmpty();
     }
 
@@ -639,10 +644,10 @@ class MembershipTest {
         know(1, 2);
         Member left = member(1, 1000, 1, Status.LEFT);
         receive(1, new Update.Left("n1", 1000, 1, "n1", 0));
-        until(LAN.rememberLeftNanos());
-        assertThat(receive(2, new Update.Alive(member(1), 3))).contains(send(2, new Message.Known(left)));
-        assertThat(receive(2, new Message.Known(member(1, 1000, 0, Status.FAILED))))
-                .containsExactly(send(2, new Message.Known(left)));
+        until(LAN.tombstoneTimeoutNanos());
+        assertThat(receive(2, new Update.Alive(member(1), 3))).contains(send(2, new Message.MemberRecord(left)));
+        assertThat(receive(2, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))))
+                .containsExactly(send(2, new Message.MemberRecord(left)));
         assertThat(node.member("n1")).isNull();
         // The process still runs and refutes its removal, or starts again.
         assertThat(kinds(receive(1, new Update.Alive(member(1, 1000, 2, Status.ALIVE), 0))))
@@ -657,9 +662,9 @@ class MembershipTest {
         assertThat(kinds(until(3 * day - 1))).doesNotContain(Kind.LEFT);
         List<Effect> removed = until(3 * day);
         assertThat(kinds(removed)).containsExactly(Kind.LEFT);
-        assertThat(events(removed, MemberChanged.class).getFirst().evidence().note())
+        assertThat(events(removed, MemberChanged.class).getFirst().evidence().reason())
                 .contains("failed");
-        assertThat(kinds(until(4 * day))).containsExactly(Kind.FORGOTTEN);
+        assertThat(kinds(until(4 * day))).containsExactly(Kind.REAPED);
         assertThat(messages(until(5 * day), Message.Ping.class)).isEmpty();
     }
 
@@ -667,20 +672,21 @@ class MembershipTest {
     void anOperatorCanForgetOnlyFailedMembers() {
         know(1, 2);
         receive(2, failed(1, 0));
-        assertThat(give(new Input.Commanded(new MemberCommand.Forget("n2")))).isEmpty();
-        assertThat(kinds(give(new Input.Commanded(new MemberCommand.Forget("n1")))))
+        assertThat(give(new Input.CommandReceived(new MemberCommand.ForceLeave("n2"))))
+                .isEmpty();
+        assertThat(kinds(give(new Input.CommandReceived(new MemberCommand.ForceLeave("n1")))))
                 .containsExactly(Kind.LEFT);
         assertThat(status(1)).isEqualTo(Status.LEFT);
     }
 
     @Test
     void theOldestFailedMemberIsForgottenAtTheLimit() {
-        for (int i = 100; i < 10_100; i++) receive(2, new Message.Known(member(i, 1000, 0, Status.FAILED)));
+        for (int i = 100; i < 10_100; i++) receive(2, new Message.MemberRecord(member(i, 1000, 0, Status.FAILED)));
         know(1);
         List<Effect> all = receive(2, failed(1, 0));
         assertThat(events(all, MemberChanged.class).getLast().member().name()).isEqualTo("n100");
-        assertThat(kinds(all)).containsExactly(Kind.FAILED, Kind.FORGOTTEN);
-        receive(2, new Message.Known(member(20_000, 1000, 0, Status.FAILED)));
+        assertThat(kinds(all)).containsExactly(Kind.FAILED, Kind.REAPED);
+        receive(2, new Message.MemberRecord(member(20_000, 1000, 0, Status.FAILED)));
         assertThat(node.members()).hasSize(10_001);
     }
 
@@ -694,7 +700,7 @@ class MembershipTest {
             all.addAll(receive(20, suspect(i, 0, "n20")));
             for (int accuser = 17; accuser <= 19; accuser++) all.addAll(receive(accuser, suspect(i, 0, "n" + accuser)));
         }
-        assertThat(events(all, MembershipEvent.StormBegan.class)).hasSize(1);
+        assertThat(events(all, MembershipEvent.SelfPreservationStarted.class)).hasSize(1);
         assertThat(receive(20, failed(1, 0))).as("not even on somebody's word").isEmpty();
         List<Effect> during = new ArrayList<>();
         while (now < 4 * SECOND) answerAllBut(1, 9, during);
@@ -703,8 +709,8 @@ class MembershipTest {
         // The node gets answers from all members but n2..n9, so that its own probes start no new suspicion.
         List<Effect> after = new ArrayList<>();
         while (now < 15 * SECOND
-                && events(after, MembershipEvent.StormEnded.class).isEmpty()) answerAllBut(2, 9, after);
-        assertThat(events(after, MembershipEvent.StormEnded.class)).hasSize(1);
+                && events(after, MembershipEvent.SelfPreservationEnded.class).isEmpty()) answerAllBut(2, 9, after);
+        assertThat(events(after, MembershipEvent.SelfPreservationEnded.class)).hasSize(1);
         assertThat(kinds(after)).doesNotContain(Kind.FAILED);
         long ended = now;
         List<Effect> verified = new ArrayList<>();
@@ -720,7 +726,8 @@ class MembershipTest {
         until(SECOND); // the next probe is due nine periods after this one
         for (int i = 1; i <= 9; i++)
             for (int accuser = 17; accuser <= 20; accuser++) receive(accuser, suspect(i, 0, "n" + accuser));
-        assertThat(events(until(7 * SECOND), MembershipEvent.StormEnded.class)).hasSize(1);
+        assertThat(events(until(7 * SECOND), MembershipEvent.SelfPreservationEnded.class))
+                .hasSize(1);
     }
 
     private void answerAllBut(int first, int last, List<Effect> all) {
@@ -770,7 +777,7 @@ class MembershipTest {
 
     @Test
     void aNamedSeedIsResolvedAgainWithBackOffAndTriedByStreamToo() {
-        give(new Input.Commanded(new MemberCommand.Join(List.of("seed.example:7000"))));
+        give(new Input.CommandReceived(new MemberCommand.Join(List.of("seed.example:7000"))));
         List<Effect> hour = until(3600 * SECOND);
         long resolves = hour.stream().filter(Effect.Resolve.class::isInstance).count();
         assertThat(resolves).isBetween(300L, 1000L); // alone: every 8 s, give or take a half
@@ -786,13 +793,13 @@ class MembershipTest {
 
     @Test
     void aNodeWhoseSeedsAreOnlyItselfSeeksNobody() {
-        give(new Input.Commanded(
+        give(new Input.CommandReceived(
                 new MemberCommand.Join(List.of("127.0.1.1:7000", address(5).toString()))));
-        assertThat(node.isSeeking()).isTrue();
+        assertThat(node.isJoining()).isTrue();
         give(new Input.Received(Route.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
-        assertThat(node.isSeeking()).as("the other seed may be somebody").isTrue();
+        assertThat(node.isJoining()).as("the other seed may be somebody").isTrue();
         give(new Input.Received(Route.datagram(address(5)), new Message.Join(member(0), address(0))));
-        assertThat(node.isSeeking()).isFalse();
+        assertThat(node.isJoining()).isFalse();
     }
 
     @Test
@@ -803,7 +810,7 @@ class MembershipTest {
         assertThat(all)
                 .contains(
                         send(1, letsIn(member(1), member(0), member(2))),
-                        send(1, new Message.Known(member(1, 1000, 0, Status.FAILED))));
+                        send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
     }
 
     // ---- tables ----
@@ -831,43 +838,44 @@ class MembershipTest {
         int bits = Digests.bits(100);
         List<Effect> all = receive(1, new Message.SyncRequest(bits, Digests.buckets(theirs, bits)));
         List<Message.SyncSummary> summaries = messages(all, Message.SyncSummary.class);
-        List<Message.Known> rows = messages(all, Message.Known.class);
+        List<Message.MemberRecord> rows = messages(all, Message.MemberRecord.class);
         assertThat(summaries.size() + (rows.isEmpty() ? 0 : 1)).as("one bucket").isOne();
         if (!summaries.isEmpty())
             assertThat(summaries.getFirst().nameTags())
                     .contains(Digests.nameTag(Member.hash("n50")))
                     .hasSizeLessThan(20);
         int[] wanted = {Digests.nameTag(Member.hash("n50"))};
-        assertThat(receive(1, new Message.SyncPull(wanted))).containsExactly(send(1, new Message.Known(member(50))));
+        assertThat(receive(1, new Message.SyncPull(wanted)))
+                .containsExactly(send(1, new Message.MemberRecord(member(50))));
     }
 
     @Test
     void aFailureInAPeersTableCausesOnlyASuspicion() {
         know(1, 2);
-        List<Effect> all = receive(2, new Message.Known(member(1, 1000, 0, Status.FAILED)));
+        List<Effect> all = receive(2, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED)));
         assertThat(kinds(all)).isEmpty();
         assertThat(messages(all, Message.Ping.class)).as("asked at once").hasSize(1);
         assertThat(all)
                 .as("told at once, so that it can refute")
-                .contains(send(1, new Message.Known(member(1, 1000, 0, Status.FAILED))));
+                .contains(send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
         assertThat(status(1)).isEqualTo(Status.ALIVE);
     }
 
     @Test
     void aSuspicionInAPeersTableReachesTheSuspectAsASuspicion() {
-        Message.Known suspicion = new Message.Known(member(1, 1000, 0, Status.SUSPECT));
+        Message.MemberRecord suspicion = new Message.MemberRecord(member(1, 1000, 0, Status.SUSPECT));
         assertThat(receive(2, suspicion))
                 .as("as a failure it would count among those that keep a node out")
                 .contains(send(1, suspicion))
-                .doesNotContain(send(1, new Message.Known(member(1, 1000, 0, Status.FAILED))));
+                .doesNotContain(send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
     }
 
     @Test
     void anOlderRowIsAnsweredWithTheNewerOne() {
         receive(1, new Update.Alive(member(1, 1000, 4, Status.ALIVE), 0));
-        assertThat(receive(2, new Message.Known(member(1, 1000, 3, Status.ALIVE))))
-                .containsExactly(send(2, new Message.Known(member(1, 1000, 4, Status.ALIVE))));
-        assertThat(receive(2, new Message.Known(member(1, 1000, 4, Status.ALIVE))))
+        assertThat(receive(2, new Message.MemberRecord(member(1, 1000, 3, Status.ALIVE))))
+                .containsExactly(send(2, new Message.MemberRecord(member(1, 1000, 4, Status.ALIVE))));
+        assertThat(receive(2, new Message.MemberRecord(member(1, 1000, 4, Status.ALIVE))))
                 .isEmpty();
     }
 
@@ -876,12 +884,12 @@ class MembershipTest {
     @Test
     void aLeavingNodeAnnouncesItForThreeRoundsAndThenStops() {
         know(1, 2);
-        List<Effect> first = give(new Input.Commanded(new MemberCommand.Leave()));
+        List<Effect> first = give(new Input.CommandReceived(new MemberCommand.Leave()));
         assertThat(first.stream().filter(Effect.Gossip.class::isInstance)).hasSize(2);
         assertThat(receive(1, new Message.Ping(1, 0, 0)))
                 .as("who leaves answers no probe")
                 .isEmpty();
-        List<Effect> all = until(now + 3 * LAN.gossipNanos());
+        List<Effect> all = until(now + 3 * LAN.gossipIntervalNanos());
         assertThat(all).endsWith(new Effect.LeaveDone());
         assertThat(node.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
         assertThat(receive(1, suspect(0, 0, "n1"))).isEmpty();
@@ -889,6 +897,6 @@ class MembershipTest {
 
     @Test
     void aLonelyNodeLeavesAtOnce() {
-        assertThat(give(new Input.Commanded(new MemberCommand.Leave()))).endsWith(new Effect.LeaveDone());
+        assertThat(give(new Input.CommandReceived(new MemberCommand.Leave()))).endsWith(new Effect.LeaveDone());
     }
 }

@@ -38,7 +38,8 @@ class ReturnsTest {
 
     private void know(int failed) {
         for (int id = 1; id <= 10; id++) receive(id, new Message.Update.Alive(member(id), 0));
-        for (int id = 11; id < 11 + failed; id++) receive(1, new Message.Known(member(id, 1000, 0, Status.FAILED)));
+        for (int id = 11; id < 11 + failed; id++)
+            receive(1, new Message.MemberRecord(member(id, 1000, 0, Status.FAILED)));
         assertThat(node.liveMembers()).isEqualTo(11);
         node.queue().drain(update -> true, 1);
         assertThat(node.queue().size()).isZero();
@@ -63,7 +64,7 @@ class ReturnsTest {
     /** A peer's table lists the failed members as alive. The node probes them, and they answer. */
     private List<Effect> allAnswer(int failed) {
         List<Effect> asked = new ArrayList<>();
-        for (int id = 11; id < 11 + failed; id++) asked.addAll(receive(1, new Message.Known(member(id))));
+        for (int id = 11; id < 11 + failed; id++) asked.addAll(receive(1, new Message.MemberRecord(member(id))));
         Map<Address, Message.Ping> pings = sent(asked, Message.Ping.class);
         now += MS;
         for (int id = 11; id < 11 + failed; id++) {
@@ -75,7 +76,7 @@ class ReturnsTest {
             receive(id, new Message.Update.Alive(back(id), 0));
         }
         assertThat(node.liveMembers()).isEqualTo(11 + failed);
-        now += LAN.gossipNanos() / 4;
+        now += LAN.gossipIntervalNanos() / 4;
         return give(new Input.Tick());
     }
 

@@ -10,13 +10,13 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
+import dev.grapevine.swim.Message.FailureReport;
 import dev.grapevine.swim.Message.Update;
-import dev.grapevine.swim.Message.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -68,7 +68,8 @@ class SickNodeTest {
     }
 
     private static Update.Failed failed(int id, String judge, String... confirmers) {
-        return new Update.Failed("n" + id, 1000, 0, new Verdict(judge, List.of(confirmers), List.of(), 0, 700), 0);
+        return new Update.Failed(
+                "n" + id, 1000, 0, new FailureReport(judge, List.of(confirmers), List.of(), 0, 700), 0);
     }
 
     @Test
@@ -94,11 +95,11 @@ class SickNodeTest {
     @Test
     void aRefusedConnectionNeedsASecondWitness() {
         know(1, 2, 3, 4);
-        List<Verdict.Probe> refused = List.of(new Verdict.Probe(Path.STREAM, Outcome.REFUSED, 1));
-        Verdict alone = new Verdict("n2", List.of(), refused, 0, 9); // a firewall near n2 may refuse
+        List<FailureReport.Probe> refused = List.of(new FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, 1));
+        FailureReport alone = new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may refuse
         assertThat(kinds(receive(2, new Update.Failed("n1", 1000, 0, alone, 0))))
                 .containsExactly(Kind.SUSPECTED);
-        Verdict confirmed = new Verdict("n3", List.of("n2"), refused, 0, 9);
+        FailureReport confirmed = new FailureReport("n3", List.of("n2"), refused, 0, 9);
         assertThat(kinds(receive(3, new Update.Failed("n1", 1000, 0, confirmed, 0))))
                 .containsExactly(Kind.FAILED);
     }
@@ -126,12 +127,14 @@ class SickNodeTest {
             until(5 * (fall + 1) * SECOND);
             receive(
                     1,
-                    new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
+                    new Message.MemberRecord(
+                            node.self().withStatus(Status.FAILED, node.self().incarnation())));
             assertThat(node.self().incarnation()).as("it refutes at once").isEqualTo(fall + 1);
         }
         until(15 * SECOND);
-        List<Effect> third = receive(1, new Message.Known(node.self().as(Status.FAILED, 2)));
-        assertThat(third).anyMatch(e -> e instanceof Effect.Publish(MembershipEvent.Restrained r) && r.falls() == 3);
+        List<Effect> third = receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 2)));
+        assertThat(third)
+                .anyMatch(e -> e instanceof Effect.Publish(MembershipEvent.Quarantined r) && r.failures() == 3);
         assertThat(node.self().incarnation()).isEqualTo(2);
         receive(1, new Update.Suspect("n0", 1000, 7, "n1", 0));
         assertThat(node.self().incarnation()).as("it still says nothing").isEqualTo(2);
@@ -146,7 +149,7 @@ class SickNodeTest {
         know(1, 2, 3, 4);
         for (int fall = 0; fall < 3; fall++) {
             until((10 + 6 * fall) * SECOND); // without answers
-            receive(1, new Message.Known(node.self().as(Status.FAILED, fall)));
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
         }
         assertThat(node.self().incarnation()).as("it stays out").isEqualTo(2);
         untilWell(67 * SECOND);
@@ -162,11 +165,12 @@ class SickNodeTest {
             untilWell(6 * (fall + 1) * SECOND);
             receive(
                     1,
-                    new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
+                    new Message.MemberRecord(
+                            node.self().withStatus(Status.FAILED, node.self().incarnation())));
         }
         assertThat(node.self().incarnation()).isEqualTo(5);
         untilWell(36 * SECOND);
-        receive(1, new Message.Known(node.self().as(Status.FAILED, 5)));
+        receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 5)));
         assertThat(node.self().incarnation()).as("six times").isEqualTo(5);
     }
 
@@ -177,7 +181,7 @@ class SickNodeTest {
         assertThat(status(4)).isEqualTo(Status.FAILED);
         for (int fall = 0; fall < 3; fall++) {
             untilWell(6 * (fall + 1) * SECOND);
-            receive(1, new Message.Known(node.self().as(Status.FAILED, fall)));
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
         }
         assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(3);
     }
@@ -189,7 +193,8 @@ class SickNodeTest {
         for (int side = 0; side < 10; side++)
             receive(
                     1,
-                    new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
+                    new Message.MemberRecord(
+                            node.self().withStatus(Status.FAILED, node.self().incarnation())));
         assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(10);
     }
 
@@ -203,7 +208,7 @@ class SickNodeTest {
         if (returns) receive(4, new Update.Alive(member(4, 1000, 1, Status.ALIVE), 0));
         for (int fall = 0; fall < 3; fall++) {
             until(5 * (fall + 1) * SECOND); // without answers
-            receive(1, new Message.Known(node.self().as(Status.FAILED, fall)));
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
         }
         assertThat(node.self().incarnation()).isEqualTo(refuted);
     }
@@ -242,7 +247,8 @@ class SickNodeTest {
             before.run();
             receive(
                     1,
-                    new Message.Known(node.self().as(Status.FAILED, node.self().incarnation())));
+                    new Message.MemberRecord(
+                            node.self().withStatus(Status.FAILED, node.self().incarnation())));
         }
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,11 +51,13 @@ class SuspicionTest {
     @Test
     void aSuspicionKeepsOnlyTheLastProbesThatFitAVerdict() {
         List<Observation> many = java.util.stream.LongStream.range(0, 18)
-                .mapToObj(i -> new Observation("a", Path.DATAGRAM, "", Outcome.TIMEOUT, i, 1))
+                .mapToObj(i -> new Observation("a", ProbeType.UDP, "", ProbeResult.TIMEOUT, i, 1))
                 .toList();
         Suspicion suspicion = new Suspicion("a", 0, many);
         assertThat(suspicion.observations).isEqualTo(many.subList(12, 18));
         suspicion.observed(many.subList(0, 1));
-        assertThat(suspicion.observations).hasSize(Message.Verdict.MAX_PROBES).endsWith(many.getFirst());
+        assertThat(suspicion.observations)
+                .hasSize(Message.FailureReport.MAX_PROBES)
+                .endsWith(many.getFirst());
     }
 }

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicMessageTest {
-    private static final Source SOURCE = new Source("deploy", "näme", 1_700_000_000_000L, Guarantee.ORDERED, 60_000);
+    private static final PublisherId SOURCE =
+            new PublisherId("deploy", "näme", 1_700_000_000_000L, Guarantee.FIFO, 60_000);
 
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 

@@ -34,12 +34,12 @@ class TopicNetTest {
     private static final long HOUR = 3_600 * SECOND;
     private static final int MINUTE_MILLIS = 60_000;
 
-    private final ProtocolNet<TopicMessage, TopicCommand, Topics> net = net(false);
+    private final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net = net(false);
 
-    private static ProtocolNet<TopicMessage, TopicCommand, Topics> net(boolean partial) {
+    private static ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net(boolean partial) {
         return new ProtocolNet<>(
                 TopicMessage::decode,
-                (self, random) -> new Topics(
+                (self, random) -> new TopicProtocol(
                         self.name(),
                         self.generation(),
                         new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, TopicAim.NONE, partial)),
@@ -71,7 +71,7 @@ class TopicNetTest {
     @Test
     void aMessageIsDeliveredOncePerProcessDuringRollingRestarts() {
         start(20);
-        publish(0, "deploy", Guarantee.REPAIRED, new byte[10]);
+        publish(0, "deploy", Guarantee.RELIABLE, new byte[10]);
         for (int i = 2; i < 20; i++) {
             net.run(10 * SECOND);
             net.restart(i);
@@ -123,7 +123,7 @@ class TopicNetTest {
         for (Delivered one : delivered(4)) assertThat(all.add(one.sequence())).isTrue();
         assertThat(all.size()).isEqualTo(awaySeconds < 60 ? before + 10 + after : before + after);
         for (ProtocolNet.Published one : net.events())
-            if (one.event() instanceof Lost(Source source, long first, long last)) {
+            if (one.event() instanceof Lost(PublisherId source, long first, long last)) {
                 assertThat(one.node()).isEqualTo(4);
                 for (long lost = first; lost <= last; lost++)
                     assertThat(all.add(lost)).isTrue();
@@ -156,7 +156,7 @@ class TopicNetTest {
             for (Delivered one : delivered(node))
                 assertThat(got.put(one.sequence(), one.bytes())).isNull();
             assertThat(got).as("node %s", node).hasSize(7);
-            if (guarantee == Guarantee.ORDERED)
+            if (guarantee == Guarantee.FIFO)
                 assertThat(List.copyOf(got.keySet())).isSorted();
             got.forEach((sequence, bytes) -> assertThat(bytes).isEqualTo(numbered((int) (sequence - 1), bytes.length)));
         }
@@ -166,20 +166,20 @@ class TopicNetTest {
     @Test
     void aLargeMessageWithoutAHolderIsReportedAsLost() {
         start(3);
-        publish(0, "files", Guarantee.ORDERED, numbered(0, 10));
+        publish(0, "files", Guarantee.FIFO, numbered(0, 10));
         net.run(SECOND);
         net.partition(0, 0, 1);
-        publish(0, "files", Guarantee.ORDERED, numbered(1, 60_000_000));
+        publish(0, "files", Guarantee.FIFO, numbered(1, 60_000_000));
         net.run(5 * SECOND);
-        publish(0, "files", Guarantee.ORDERED, numbered(2, 60_000_000)); // the memory does not hold both
-        publish(0, "files", Guarantee.ORDERED, numbered(3, 10));
+        publish(0, "files", Guarantee.FIFO, numbered(2, 60_000_000)); // the memory does not hold both
+        publish(0, "files", Guarantee.FIFO, numbered(3, 10));
         net.run(5 * SECOND);
         net.heal();
         net.run(20 * SECOND);
         assertThat(delivered(1)).extracting(Delivered::sequence).containsExactly(1L, 2L, 3L, 4L);
         assertThat(delivered(2)).extracting(Delivered::sequence).containsExactly(1L, 3L, 4L);
         assertThat(net.events())
-                .filteredOn(one -> one.event() instanceof Lost(Source source, long first, long last)
+                .filteredOn(one -> one.event() instanceof Lost(PublisherId source, long first, long last)
                         && one.node() == 2
                         && first == 2
                         && last == 2)
@@ -189,31 +189,31 @@ class TopicNetTest {
     @Test
     void noTwoMessagesHaveOneNameThoughTheirPublisherMovesOrGetsAnotherGeneration() {
         start(3);
-        publish(0, "t", Guarantee.REPAIRED, new byte[1]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[1]);
         net.run(2 * HOUR);
         Member self = net.moment(0).self();
-        net.give(0, new Input.Changed<>(new SelfChanged(self.at(Address.loopback(9), 1), self)));
-        publish(0, "t", Guarantee.REPAIRED, new byte[2]);
+        net.give(0, new Input.MembershipChanged<>(new SelfChanged(self.withAddress(Address.loopback(9), 1), self)));
+        publish(0, "t", Guarantee.RELIABLE, new byte[2]);
         net.run(SECOND);
-        for (int i = 0; i < 400; i++) publish(0, "t", Guarantee.REPAIRED, new byte[3]); // some wait
+        for (int i = 0; i < 400; i++) publish(0, "t", Guarantee.RELIABLE, new byte[3]); // some wait
         Member reborn = new Member(self.name(), 7, 0, Status.ALIVE, self.address(), self.tags(), 1, 1);
-        net.give(0, new Input.Changed<>(new SelfChanged(reborn, self)));
-        publish(0, "t", Guarantee.REPAIRED, new byte[4]);
+        net.give(0, new Input.MembershipChanged<>(new SelfChanged(reborn, self)));
+        publish(0, "t", Guarantee.RELIABLE, new byte[4]);
         net.run(10 * SECOND);
         for (int node = 0; node < 3; node++) {
             assertThat(delivered(node)).hasSize(403).doesNotHaveDuplicates();
             Set<String> names = new LinkedHashSet<>();
-            for (Delivered one : delivered(node)) names.add(one.source() + " " + one.sequence());
+            for (Delivered one : delivered(node)) names.add(one.publisher() + " " + one.sequence());
             assertThat(names).hasSize(403);
         }
-        assertThat(delivered(1).getLast().source().generation()).isEqualTo(7);
+        assertThat(delivered(1).getLast().publisher().generation()).isEqualTo(7);
     }
 
     @Test
     void aMemberWhoseMachineSleptSoonAfterItsStartLearnsWhatItMissed() {
         start(3);
         net.sleep(2, 600 * SECOND);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(700 * SECOND);
         assertThat(net.events())
                 .filteredOn(one -> one.node() == 2)
@@ -226,8 +226,8 @@ class TopicNetTest {
         start(3);
         net.sleep(2, 600 * SECOND);
         net.run(601 * SECOND);
-        net.give(2, new Input.Changed<>(new MembershipEvent.Paused(600 * SECOND, 1)));
-        Source source = new Source("t", "n0", 1, Guarantee.REPAIRED, MINUTE_MILLIS);
+        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(600 * SECOND, 1)));
+        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         for (int i = 0; i < 3; i++)
             net.give(2, new Input.Received<>(net.address(0), new TopicMessage.Gone(source, 1, 5 * MINUTE_MILLIS, 0)));
         assertThat(lost(2)).containsExactly("1..1");
@@ -238,7 +238,7 @@ class TopicNetTest {
     void aMemberThatWasCutOffForHoursLearnsExactlyWhatItMissed(int hours) {
         start(3);
         net.partition(0, 0, 1);
-        for (int i = 0; i < 5; i++) publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        for (int i = 0; i < 5; i++) publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(hours * HOUR);
         net.heal();
         net.run(60 * SECOND);
@@ -252,7 +252,7 @@ class TopicNetTest {
         start(4);
         if (asleep) net.sleep(3, 48 * HOUR);
         else net.partition(0, 0, 0, 1);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(48 * HOUR + 60 * SECOND);
         net.heal();
         net.run(60 * SECOND);
@@ -268,14 +268,14 @@ class TopicNetTest {
         net.give(2, new Input.Tick<>());
         net.run(15 * HOUR);
         assertThat(lost(2)).isEmpty();
-        net.give(2, new Input.Changed<>(new MembershipEvent.Rejoined(net.address(0), 15 * HOUR)));
+        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Rejoined(net.address(0), 15 * HOUR)));
         assertThat(lost(2)).containsExactly("unknown");
     }
 
     @Test
     void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
         start(3);
-        Source source = new Source("t", "gone", 1, Guarantee.ORDERED, MINUTE_MILLIS);
+        PublisherId source = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var second = new TopicMessage.Payload(source.key(), source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
         net.give(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
@@ -289,11 +289,11 @@ class TopicNetTest {
     void aWrongClockOfTheOnlyHolderHidesNoLoss(int hours) {
         start(3);
         net.partition(0, 1, 1);
-        publish(0, "before", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "before", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
         net.drift(0, hours * HOUR / MS);
         net.run(5 * SECOND);
-        publish(0, "meanwhile", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "meanwhile", Guarantee.RELIABLE, new byte[3]);
         net.run(5 * SECOND);
         net.drift(0, 0);
         net.run(5 * SECOND);
@@ -310,10 +310,10 @@ class TopicNetTest {
     @ValueSource(ints = {3, 8, 20})
     void aMessageThatComesJustAfterAClockWentForwardIsNotLost(int nodes) {
         start(nodes);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(5 * SECOND);
         net.drift(2, 2 * HOUR / MS);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(30 * SECOND);
         assertThat(lost(2)).isEmpty();
         assertThat(delivered(2)).hasSize(2);
@@ -323,7 +323,7 @@ class TopicNetTest {
     void aClockThatGoesForwardForGoodHidesNoLoss() {
         start(3);
         net.partition(0, 1, 1);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
         net.drift(0, 48 * HOUR / MS);
         net.run(5 * SECOND);
@@ -342,7 +342,7 @@ class TopicNetTest {
         net.run(SECOND);
         net.ask(
                 publisher,
-                new TopicCommand.Publish("t", Guarantee.REPAIRED, retentionMinutes * MINUTE_MILLIS, new byte[3]));
+                new TopicCommand.Publish("t", Guarantee.RELIABLE, retentionMinutes * MINUTE_MILLIS, new byte[3]));
         net.run(unnoticedSeconds * SECOND);
         net.partition(0, 0, 1, 1);
         net.run(5 * SECOND);
@@ -361,7 +361,7 @@ class TopicNetTest {
         start(3);
         net.partition(0, 0, 1);
         net.run(SECOND);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(90 * SECOND);
         net.heal();
         net.run(1);
@@ -373,7 +373,7 @@ class TopicNetTest {
     @Test
     void aMachineThatLosesItsNetworkAndSleepsForDaysReportsNoLossToThoseWhoHadItsMessages() {
         start(3);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
         net.partition(0, 1, 1);
         net.run(5 * SECOND);
@@ -391,9 +391,12 @@ class TopicNetTest {
         net.partition(0, 0, 1, 1);
         net.run(72 * HOUR);
         for (int i = 2; i < 4; i++) {
-            Member left = net.moment(i).self().as(Status.LEFT, 0);
+            Member left = net.moment(i).self().withStatus(Status.LEFT, 0);
             Evidence evidence = new Evidence(0, Status.LEFT, 0, "n0", List.of(), List.of(), 0, null, 0, "it failed");
-            net.give(0, new Input.Changed<>(new MemberChanged(Kind.LEFT, left, left.as(Status.FAILED, 0), evidence)));
+            net.give(
+                    0,
+                    new Input.MembershipChanged<>(
+                            new MemberChanged(Kind.LEFT, left, left.withStatus(Status.FAILED, 0), evidence)));
         }
         net.heal();
         net.run(SECOND);
@@ -414,7 +417,7 @@ class TopicNetTest {
     @Test
     void aMachineThatSleptForDaysGivesNobodyItsOldMessages() {
         start(3);
-        net.ask(0, new TopicCommand.Publish("t", Guarantee.REPAIRED, 22 * 60 * MINUTE_MILLIS, new byte[3]));
+        net.ask(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 22 * 60 * MINUTE_MILLIS, new byte[3]));
         net.run(60 * SECOND);
         net.sleep(2, 60 * HOUR);
         net.run(60 * HOUR);
@@ -426,7 +429,7 @@ class TopicNetTest {
                     sent.add(message);
             }
         });
-        long source = delivered(2).getFirst().source().key();
+        long source = delivered(2).getFirst().publisher().key();
         net.give(2, new Input.Received<>(net.address(1), new TopicMessage.Want(source, 1, 1, false)));
         net.run(SECOND);
         assertThat(sent).isEmpty();
@@ -437,7 +440,7 @@ class TopicNetTest {
     void messagesThatAreTooOldWhenTheyArriveAreReportedLost() {
         start(3);
         net.run(3 * HOUR);
-        Source source = new Source("t", "n0", 1, Guarantee.ORDERED, MINUTE_MILLIS);
+        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var answer = new TopicMessage.Payload(source.key(), source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
@@ -451,9 +454,9 @@ class TopicNetTest {
     @Test
     void aMessageThatWaitedWhileTheProcessStoodStillIsAsOldAsThePause() {
         start(3);
-        Source source = new Source("t", "n0", 1, Guarantee.REPAIRED, MINUTE_MILLIS);
+        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         var message = new TopicMessage.Payload(source.key(), source, 1, 0, 0, false, new byte[3], null);
-        net.give(2, new Input.Changed<>(new MembershipEvent.Paused(60 * HOUR, 1)));
+        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(60 * HOUR, 1)));
         net.give(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).isEmpty();
         net.run(2 * SECOND);
@@ -471,7 +474,7 @@ class TopicNetTest {
             Member member = net.moment(i).self(); // it has run all the time
             Evidence evidence =
                     new Evidence(0, Status.ALIVE, 0, member.name(), List.of(), List.of(), 0, null, 0, "it joined");
-            net.give(0, new Input.Changed<>(new MemberChanged(Kind.JOINED, member, null, evidence)));
+            net.give(0, new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member, null, evidence)));
         }
         assertThat(net.events().stream().filter(one -> one.event() instanceof TopicEvent.Missed))
                 .hasSize(partial ? 0 : 1);
@@ -481,7 +484,7 @@ class TopicNetTest {
         List<String> lost = new ArrayList<>();
         for (var one : net.events()) {
             if (one.node() != node) continue;
-            if (one.event() instanceof Lost(Source source, long first, long last)) lost.add(first + ".." + last);
+            if (one.event() instanceof Lost(PublisherId source, long first, long last)) lost.add(first + ".." + last);
             if (one.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }
         return lost;
@@ -491,7 +494,7 @@ class TopicNetTest {
     void aClusterIsSilentOnceItsMessagesHaveExpiredWhateverHappenedToTheirPublishers() {
         start(6);
         for (int i = 0; i < 60; i++) {
-            publish(i % 6, "t" + i % 2, i % 3 == 0 ? Guarantee.ORDERED : Guarantee.REPAIRED, new byte[9]);
+            publish(i % 6, "t" + i % 2, i % 3 == 0 ? Guarantee.FIFO : Guarantee.RELIABLE, new byte[9]);
             net.run(10 * SECOND);
             if (i == 10) net.partition(0, 0, 0, 0, 0, 1);
             if (i == 25 || i == 45) net.restart(i % 10);
@@ -520,7 +523,7 @@ class TopicNetTest {
         net.partition(0, 0, 1);
         int topics = 15_000;
         for (int i = 0; i < topics; i++) {
-            assertThat(publish(0, "request-" + i, Guarantee.REPAIRED, new byte[5])
+            assertThat(publish(0, "request-" + i, Guarantee.RELIABLE, new byte[5])
                             .refusal())
                     .isNull();
             if (i % 10 == 0) net.run(MS);
@@ -538,9 +541,9 @@ class TopicNetTest {
 
     @Test
     void moreTopicsThanANodeRemembersBringNothingBack() {
-        var small = new ProtocolNet<TopicMessage, TopicCommand, Topics>(
+        var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
-                (self, random) -> new Topics(
+                (self, random) -> new TopicProtocol(
                         self.name(),
                         self.generation(),
                         new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, false)),
@@ -549,7 +552,7 @@ class TopicNetTest {
         small.run(5 * SECOND);
         int topics = 5_000;
         for (int i = 0; i < topics; i++) {
-            small.ask(i % 2, new TopicCommand.Publish("t" + i, Guarantee.REPAIRED, MINUTE_MILLIS, new byte[3]));
+            small.ask(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS, new byte[3]));
             small.run(MS);
         }
         small.run(120 * SECOND);
@@ -568,7 +571,7 @@ class TopicNetTest {
     void onlyOneEndOfALinkOutsideTheTreeAnnouncesAMessage() {
         start(20);
         long before = net.messages();
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(SECOND / 2);
         int links = 20 * RingNeighbors.RINGS;
         assertThat(net.messages() - before)
@@ -595,14 +598,14 @@ class TopicNetTest {
     /** Publishes that many messages at once and returns how long it takes until everybody has them. */
     private long burst(int messages, long deafNanos) {
         long begin = net.nowNanos();
-        long before = net.node(0).counters().published();
-        for (int i = 0; i < messages; i++) publish(0, "burst", Guarantee.REPAIRED, new byte[128]);
+        long before = net.node(0).metrics().published();
+        for (int i = 0; i < messages; i++) publish(0, "burst", Guarantee.RELIABLE, new byte[128]);
         net.run(deafNanos);
         net.passes((from, to) -> true);
         boolean complete = net.runUntil(
                 () -> {
                     for (int i = 1; i < net.size(); i++)
-                        if (net.node(i).counters().delivered() < before + messages) return false;
+                        if (net.node(i).metrics().delivered() < before + messages) return false;
                     return true;
                 },
                 60 * SECOND);
@@ -613,11 +616,11 @@ class TopicNetTest {
     @Test
     void aPublisherLearnsWithinMillisecondsThatAllHaveItsMessage() {
         start(50);
-        var published = publish(3, "t", Guarantee.REPAIRED, new byte[3]);
-        Source source = ((TopicCommand.Published) published.result()).source();
-        net.ask(3, new TopicCommand.Ask(source, 1));
+        var published = publish(3, "t", Guarantee.RELIABLE, new byte[3]);
+        PublisherId source = ((TopicCommand.Published) published.result()).publisher();
+        net.ask(3, new TopicCommand.CountDeliveries(source, 1));
         net.run(50 * MS);
-        var answer = net.ask(3, new TopicCommand.Ask(source, 1));
+        var answer = net.ask(3, new TopicCommand.CountDeliveries(source, 1));
         assertThat(answer.result()).isEqualTo(new TopicCommand.Delivery(1, 50, 50));
     }
 
@@ -633,7 +636,7 @@ class TopicNetTest {
             }
         });
         for (int i = 0; i < 50; i++) {
-            publish(i, "t", Guarantee.REPAIRED, new byte[100]);
+            publish(i, "t", Guarantee.RELIABLE, new byte[100]);
             net.run(30 * MS); // five hops at most
             for (int node = 0; node < 50; node++) assertThat(delivered(node)).hasSize(i + 1);
         }
@@ -643,7 +646,7 @@ class TopicNetTest {
     @Test
     void aMemberWhoseMachineSleptForgetsASourceWhenTheOthersDo() {
         start(3);
-        publish(0, "t", Guarantee.REPAIRED, new byte[3]);
+        publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(10 * SECOND);
         net.sleep(2, 10 * HOUR);
         net.run(22 * HOUR);

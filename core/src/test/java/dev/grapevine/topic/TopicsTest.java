@@ -10,10 +10,10 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage.Ack;
 import dev.grapevine.topic.TopicMessage.Acked;
@@ -46,12 +46,12 @@ class TopicsTest {
     private static final Address C = Address.loopback(3);
     private static final Address D = Address.loopback(4);
     private static final byte[] TEXT = {1, 2, 3};
-    private static final Source OTHER = new Source("t", "o", 9, Guarantee.REPAIRED, 60_000);
-    private static final Source OWN = new Source("t", "a", 1, Guarantee.REPAIRED, 60_000);
+    private static final PublisherId OTHER = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId OWN = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = OTHER.key();
 
     /** A node that knows these members, at this time. */
-    private record Now(long nowNanos, int liveMembers) implements Moment {
+    private record Now(long nowNanos, int liveMembers) implements ProtocolContext {
         @Override
         public long epochMillis() {
             return nowNanos / MS;
@@ -68,27 +68,28 @@ class TopicsTest {
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             return List.of();
         }
 
         @Override
-        public Roster roster() {
-            return Roster.EMPTY;
+        public MemberSnapshot snapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public Roster rosterNow() {
-            return Roster.EMPTY;
+        public MemberSnapshot freshSnapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return 1_200;
         }
     }
 
-    private Topics node = new Topics("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
+    private TopicProtocol node =
+            new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
 
     @BeforeEach
     void threeNeighbours() {
@@ -102,7 +103,8 @@ class TopicsTest {
     private List<Effect<TopicMessage>> link(Address peer, Status status, long nowNanos) {
         Evidence evidence = new Evidence(nowNanos, status, 0, "", List.of(), List.of(), 0, null, 0, "");
         return handle(
-                new Input.Changed<>(new MemberChanged(Kind.JOINED, member(peer, status), null, evidence)), nowNanos);
+                new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member(peer, status), null, evidence)),
+                nowNanos);
     }
 
     /** Handles an input, followed by a tick as in a real node. */
@@ -129,12 +131,12 @@ class TopicsTest {
         return new Effect.Send<>(to, message);
     }
 
-    private static Effect<TopicMessage> delivered(Source source, long sequence, Address from, long nowNanos) {
+    private static Effect<TopicMessage> delivered(PublisherId source, long sequence, Address from, long nowNanos) {
         return new Effect.Publish<>(
                 new TopicEvent.Delivered(source, sequence, TEXT, from, from.equals(A) ? 0 : 1, nowNanos));
     }
 
-    private static Effect<TopicMessage> lost(Source source, long first, long last) {
+    private static Effect<TopicMessage> lost(PublisherId source, long first, long last) {
         return new Effect.Publish<>(new TopicEvent.Lost(source, first, last));
     }
 
@@ -147,15 +149,15 @@ class TopicsTest {
 
     private static long answers(List<? extends Effect<TopicMessage>> effects) {
         return effects.stream()
-                .filter(effect -> effect instanceof Effect.Answer)
+                .filter(effect -> effect instanceof Effect.Complete)
                 .count();
     }
 
-    private static Payload pushed(Source source, long sequence) {
+    private static Payload pushed(PublisherId source, long sequence) {
         return new Payload(source.key(), source, sequence, 0, 0, false, TEXT, null);
     }
 
-    private static Payload given(Source source, long sequence, int hops, int ageMillis) {
+    private static Payload given(PublisherId source, long sequence, int hops, int ageMillis) {
         return new Payload(source.key(), source, sequence, hops, ageMillis, true, TEXT, null);
     }
 
@@ -172,15 +174,16 @@ class TopicsTest {
     }
 
     private List<Effect<TopicMessage>> publish(Guarantee guarantee, byte[] bytes, long nowNanos) {
-        return handle(new Input.Commanded<>(7, new TopicCommand.Publish("t", guarantee, 60_000, bytes)), nowNanos);
+        return handle(
+                new Input.CommandReceived<>(7, new TopicCommand.Publish("t", guarantee, 60_000, bytes)), nowNanos);
     }
 
     @Test
     void theFirstMessageIsAnnouncedAndNotPushedWithoutAPlan() {
         TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Held(OWN.key(), 1, 0)));
-        assertThat(publish(Guarantee.REPAIRED, TEXT, 5))
+        assertThat(publish(Guarantee.RELIABLE, TEXT, 5))
                 .containsExactly(
-                        new Effect.Answer<>(7, new Published(OWN, 1)),
+                        new Effect.Complete<>(7, new Published(OWN, 1)),
                         delivered(OWN, 1, A, 5),
                         send(B, offer),
                         send(C, offer),
@@ -258,7 +261,7 @@ class TopicsTest {
 
     @Test
     void orderedMessagesWaitForTheirPredecessors() {
-        Source ordered = new Source("t", "o", 9, Guarantee.ORDERED, 60_000);
+        PublisherId ordered = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
         receive(B, pushed(ordered, 1), 0);
         assertThat(receive(B, pushed(ordered, 3), 1)).noneMatch(effect -> effect instanceof Effect.Publish);
         assertThat(receive(B, given(ordered, 2, 0, 0), 2))
@@ -268,7 +271,7 @@ class TopicsTest {
 
     @Test
     void aNewcomerRequestsTheHistoryBeforeItDeliversInOrder() {
-        Source ordered = new Source("t", "o", 9, Guarantee.ORDERED, 60_000);
+        PublisherId ordered = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
         assertThat(receive(B, pushed(ordered, 50), 0))
                 .contains(send(B, new Want(ordered.key(), 1, 49, false)))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
@@ -284,11 +287,11 @@ class TopicsTest {
         receive(B, payload(1, 0), 0);
         receive(B, payload(10, 0), 2 * MINUTE);
         assertThat(receive(B, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE + 1)).contains(lost(OTHER, 2, 9));
-        Source earlier = new Source("u", "o", 9, Guarantee.REPAIRED, 60_000);
+        PublisherId earlier = new PublisherId("u", "o", 9, Guarantee.RELIABLE, 60_000);
         receive(B, pushed(earlier, 5), 3 * MINUTE);
         assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
-        Source unclear = new Source("v", "o", 9, Guarantee.REPAIRED, 60_000); // B's clock was set, or B slept
+        PublisherId unclear = new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was set, or B slept
         receive(B, pushed(unclear, 5), 3 * MINUTE + 2);
         assertThat(receive(B, new Gone(unclear, 4, 70_000, 500_000), 3 * MINUTE + 3))
                 .contains(lost(unclear, 1, 4));
@@ -374,9 +377,9 @@ class TopicsTest {
     @Test
     void thePublisherWaitsForTheWindowAndIsRefusedIfTooMuchWaits() {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.REPAIRED, TEXT, 0));
+        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, TEXT, 0));
         assertThat(answers(effects)).isEqualTo(1); // the first builds the tree
-        assertThat(effects.stream().filter(effect -> effect instanceof Effect.Refuse))
+        assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
                 .hasSize(99);
         assertThat(effects.getLast().toString()).contains("publish again when earlier ones are accepted");
         assertThat(answers(receive(B, new Want(OWN.key(), 1, 1, true), 1))).isEqualTo(256);
@@ -385,21 +388,21 @@ class TopicsTest {
 
     @Test
     void membersReportAMessageOnlyWhenItsPublisherAsks() {
-        node = new Topics("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, false));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, false));
         threeNeighbours();
-        publish(Guarantee.REPAIRED, TEXT, 0);
+        publish(Guarantee.RELIABLE, TEXT, 0);
         assertThat(ask(10 * MS))
                 .containsExactly(
-                        new Effect.Answer<>(8, new TopicCommand.Delivery(1, 1, 4)),
-                        new Effect.SendToAll<>(new Inquire(OWN.key(), 1)));
+                        new Effect.Complete<>(8, new TopicCommand.Delivery(1, 1, 4)),
+                        new Effect.Broadcast<>(new Inquire(OWN.key(), 1)));
         receive(B, new Report(OWN.key(), 1), 11 * MS);
         receive(B, new Report(OWN.key(), 1), 11 * MS);
         receive(C, new Report(OWN.key(), 999), 14 * MS); // it cannot have unpublished messages
-        assertThat(ask(15 * MS)).containsExactly(new Effect.Answer<>(8, new TopicCommand.Delivery(1, 3, 4)));
+        assertThat(ask(15 * MS)).containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
     }
 
     private List<Effect<TopicMessage>> ask(long nowNanos) {
-        return handle(new Input.Commanded<>(8, new TopicCommand.Ask(OWN, 1)), nowNanos);
+        return handle(new Input.CommandReceived<>(8, new TopicCommand.CountDeliveries(OWN, 1)), nowNanos);
     }
 
     @Test
@@ -408,7 +411,7 @@ class TopicsTest {
         assertThat(tick(10_000 * MS)).hasSizeLessThanOrEqualTo(20_000);
         int delivered = 0;
         for (int i = 0; i < 12_000; i++) {
-            Source many = new Source("t" + i, "o", 1, Guarantee.REPAIRED, 60_000);
+            PublisherId many = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
             Payload payload = new Payload(many.key(), many, 1, 0, 0, false, new byte[1000], null);
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
@@ -429,7 +432,7 @@ class TopicsTest {
                 .noneMatch(effect -> effect.toString().contains("to=" + C));
     }
 
-    private static final Source BEST_EFFORT = new Source("t", "o", 9, Guarantee.BEST_EFFORT, 0);
+    private static final PublisherId BEST_EFFORT = new PublisherId("t", "o", 9, Guarantee.BEST_EFFORT, 0);
 
     private static TopicMessage bestEffort(long sequence) {
         return pushed(BEST_EFFORT, sequence);
@@ -463,7 +466,7 @@ class TopicsTest {
 
     @Test
     void aBestEffortPublisherWaitsForOccasionalConfirmations() {
-        Source own = new Source("t", "a", 1, Guarantee.BEST_EFFORT, 0);
+        PublisherId own = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
         publish(Guarantee.BEST_EFFORT, TEXT, 0);
         receive(B, new Want(own.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
@@ -500,7 +503,7 @@ class TopicsTest {
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
-        handle(new Input.Broken<>(C), 2_001 * MS);
+        handle(new Input.StreamFailed<>(C), 2_001 * MS);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_002 * MS))
                 .anyMatch(effect -> effect.toString().contains("Payload"));
     }
@@ -521,8 +524,8 @@ class TopicsTest {
     @Test
     void aMissingMessageIsRequestedFromTheNearestHolderFirst() {
         receive(B, payload(1, 0), 0);
-        handle(new Input.Measured<>(member(C, Status.ALIVE), 40 * MS), 0);
-        handle(new Input.Measured<>(member(D, Status.ALIVE), MS), 0);
+        handle(new Input.RttMeasured<>(member(C, Status.ALIVE), 40 * MS), 0);
+        handle(new Input.RttMeasured<>(member(D, Status.ALIVE), MS), 0);
         receive(C, announce(Urgency.LAZY, 2, 0), 0);
         receive(D, announce(Urgency.LAZY, 2, 0), 1);
         assertThat(tick(400 * MS)).contains(send(D, new Want(KEY, 2, 2, false)));
@@ -549,7 +552,7 @@ class TopicsTest {
     @Test
     void aWrongClockThatIsSetRightBringsNoMessageAgain() {
         assertThat(receive(B, payload(1, 0), 0)).contains(delivered(OTHER, 1, B, 0));
-        handle(new Input.Slept<>(3 * 86_400_000L * MS), 61_000 * MS);
+        handle(new Input.ClockJumped<>(3 * 86_400_000L * MS), 61_000 * MS);
         tick(63_000 * MS);
         assertThat(receive(C, payload(1, 0), 64_000 * MS)).noneMatch(effect -> effect instanceof Effect.Publish);
     }
@@ -557,7 +560,7 @@ class TopicsTest {
     @Test
     void anEarlyMemberRequestsTheBestEffortMessagesBeforeItsFirstUpToItsOwnStart() {
         long start = 10_000 * MS;
-        node = new Topics("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
         for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, start);
         assertThat(receive(B, bestEffort(99), start + 2_000 * MS))
                 .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));

@@ -356,6 +356,6 @@ class TransfersTest {
     }
 
     private static TransferMessage decode(ByteBuffer from) {
-        return new Absent(ContentId.NONE).pass(Fields.from(from));
+        return new Absent(ContentId.NONE).visitFields(Fields.reader(from));
     }
 }

@@ -1,11 +1,11 @@
 package dev.grapevine.wire;
 
-import dev.grapevine.wire.Envelope.Purpose;
+import dev.grapevine.wire.Envelope.Binding;
 import java.nio.ByteBuffer;
 
 /**
  * The input is a packet, in clear and sealed. The envelope must refuse it or, in clear, equal the result of {@link
- * Envelope#close} for the same body.
+ * Envelope#finishPacket} for the same body.
  */
 public final class EnvelopeFuzz {
     private EnvelopeFuzz() {}
@@ -16,10 +16,10 @@ public final class EnvelopeFuzz {
         ByteBuffer body = open(clear, packet);
         if (body != null) {
             ByteBuffer again = ByteBuffer.allocate(packet.length);
-            clear.open(again);
+            clear.beginPacket(again);
             again.put(body);
-            Purpose purpose = clear.purpose(ByteBuffer.wrap(packet));
-            clear.close(again, 0, purpose, clear.isIntroduced(ByteBuffer.wrap(packet)), 0, -1);
+            Binding purpose = clear.binding(ByteBuffer.wrap(packet));
+            clear.finishPacket(again, 0, purpose, clear.hasHandshake(ByteBuffer.wrap(packet)), 0, -1);
             if (!again.flip().equals(ByteBuffer.wrap(packet))) throw new AssertionError("two packets with one body");
         }
         if (open(new Envelope("fuzz", KeyRing.of(new byte[KeyRing.KEY_BYTES]), 1), packet) != null

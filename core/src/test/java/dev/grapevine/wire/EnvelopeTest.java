@@ -3,7 +3,7 @@ package dev.grapevine.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.wire.Envelope.Purpose;
+import dev.grapevine.wire.Envelope.Binding;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,9 +30,9 @@ class EnvelopeTest {
 
     private static byte[] pack(Envelope envelope, String body, int at) {
         ByteBuffer packet = ByteBuffer.allocate(512).position(at);
-        envelope.open(packet);
+        envelope.beginPacket(packet);
         packet.put(body.getBytes(StandardCharsets.US_ASCII));
-        envelope.close(packet, at);
+        envelope.finishPacket(packet, at);
         return Arrays.copyOfRange(packet.array(), at, packet.position());
     }
 
@@ -106,8 +106,8 @@ class EnvelopeTest {
     void everyRefusalHasAReason() {
         byte[] clear = pack(envelope(false), "x");
         byte[] sealed = pack(envelope(true), "x");
-        refuses(envelope(false), sealed, Reason.WRONG_PROTECTION);
-        refuses(envelope(true), clear, Reason.WRONG_PROTECTION);
+        refuses(envelope(false), sealed, Reason.ENCRYPTION_MISMATCH);
+        refuses(envelope(true), clear, Reason.ENCRYPTION_MISMATCH);
         refuses(new Envelope("d", null, 1), clear, Reason.OTHER_CLUSTER);
         refuses(new Envelope("d", KeyRing.of(OLD), 1), sealed, Reason.OTHER_CLUSTER);
         refuses(new Envelope("c", KeyRing.of(NEW), 1), sealed, Reason.UNKNOWN_KEY);
@@ -121,7 +121,7 @@ class EnvelopeTest {
         refuses(envelope(false), damaged, Reason.BAD_CHECKSUM);
         byte[] forged = sealed.clone();
         forged[20] ^= 1;
-        refuses(envelope(true), forged, Reason.BAD_SEAL);
+        refuses(envelope(true), forged, Reason.DECRYPTION_FAILED);
     }
 
     @Test
@@ -131,8 +131,8 @@ class EnvelopeTest {
         while (!KeyRing.of(wide(seed)).ids().getFirst().equals(wanted)) seed++;
         byte[] twin = wide(seed);
         byte[] packet = pack(envelope(true), "x");
-        refuses(new Envelope("c", KeyRing.of(twin), 1), packet, Reason.BAD_SEAL);
-        assertThat(unpack(new Envelope("c", KeyRing.of(twin).plus(OLD), 1), packet))
+        refuses(new Envelope("c", KeyRing.of(twin), 1), packet, Reason.DECRYPTION_FAILED);
+        assertThat(unpack(new Envelope("c", KeyRing.of(twin).install(OLD), 1), packet))
                 .isEqualTo("x");
     }
 
@@ -149,7 +149,7 @@ class EnvelopeTest {
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
         };
         for (Envelope node : new Envelope[] {a, b}) {
-            node.changeKeys(ring -> ring.plus(NEW));
+            node.changeKeys(ring -> ring.install(NEW));
             bothWays.run();
         }
         for (Envelope node : new Envelope[] {a, b}) {
@@ -159,7 +159,7 @@ class EnvelopeTest {
         byte[] late = pack(new Envelope("c", KeyRing.of(OLD), 44), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
-            node.changeKeys(ring -> ring.minus(OLD));
+            node.changeKeys(ring -> ring.remove(OLD));
             bothWays.run();
         }
         refuses(a, late, Reason.UNKNOWN_KEY);
@@ -168,15 +168,15 @@ class EnvelopeTest {
     @Test
     void aKeyRingRefusesAChangeThatWouldCutOffTheNode() {
         KeyRing ring = KeyRing.of(OLD);
-        assertThat(ring.plus(OLD)).isSameAs(ring);
-        assertThatThrownBy(() -> ring.minus(OLD)).hasMessageContaining("use another one first");
+        assertThat(ring.install(OLD)).isSameAs(ring);
+        assertThatThrownBy(() -> ring.remove(OLD)).hasMessageContaining("use another one first");
         assertThatThrownBy(() -> ring.use(NEW)).hasMessageContaining("add it first");
-        assertThatThrownBy(() -> ring.minus(NEW)).hasMessageContaining("add it first");
+        assertThatThrownBy(() -> ring.remove(NEW)).hasMessageContaining("add it first");
         assertThatThrownBy(() -> KeyRing.of(new byte[16])).hasMessageContaining("32 bytes, not 16");
         KeyRing full = ring;
-        for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.plus(key(i));
+        for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.install(key(i));
         KeyRing last = full;
-        assertThatThrownBy(() -> last.plus(key(99))).hasMessageContaining("at most 8 keys");
+        assertThatThrownBy(() -> last.install(key(99))).hasMessageContaining("at most 8 keys");
         assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
     }
 
@@ -192,7 +192,7 @@ class EnvelopeTest {
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
-            if (i == packets / 2) one.changeKeys(ring -> ring.plus(NEW).use(NEW)); // not even after a change of keys
+            if (i == packets / 2) one.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
             nonces.add(nonce(pack(one, "x")));
             nonces.add(nonce(pack(other, "x")));
         }
@@ -221,8 +221,8 @@ class EnvelopeTest {
     void aPacketOpensOnlyForItsReceiver() {
         ByteBuffer packet = ByteBuffer.allocate(100);
         Envelope sender = envelope(true);
-        sender.open(packet);
-        sender.close(packet.put((byte) 1), 0, Purpose.MEMBER, false, 77, -1);
+        sender.beginPacket(packet);
+        sender.finishPacket(packet.put((byte) 1), 0, Binding.MEMBER, false, 77, -1);
         packet.flip();
         Envelope receiver = new Envelope("c", KeyRing.of(OLD), 7);
         assertThat(receiver.body(packet, 77).remaining()).isEqualTo(1);

@@ -83,36 +83,36 @@ class WireTest {
     void aTextIsWrittenAsTheJdkWritesUtf8(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         assertThat(Wire.utf8Size(text)).isEqualTo(utf8.length);
-        Wire.putText(buffer, text);
-        assertThat(buffer.position()).isEqualTo(Wire.textSize(text));
+        Wire.putString(buffer, text);
+        assertThat(buffer.position()).isEqualTo(Wire.stringSize(text));
         assertThat(buffer.array())
                 .startsWith(ByteBuffer.allocate(1 + utf8.length)
                         .put((byte) utf8.length)
                         .put(utf8)
                         .array());
-        assertThat(Wire.text(buffer.flip(), 100)).isEqualTo(text);
+        assertThat(Wire.string(buffer.flip(), 100)).isEqualTo(text);
         ByteBuffer direct =
                 ByteBuffer.allocateDirect(64).put(buffer.duplicate().rewind()).flip();
-        assertThat(Wire.text(direct, 100)).isEqualTo(text);
+        assertThat(Wire.string(direct, 100)).isEqualTo(text);
         buffer.position(buffer.limit());
-        isTruncatedAtEveryPrefix(from -> Wire.text(from, 100));
+        isTruncatedAtEveryPrefix(from -> Wire.string(from, 100));
     }
 
     @Test
     void anUnpairedSurrogateBecomesAQuestionMark() {
-        Wire.putText(buffer, "a\uD800b\uDC00");
-        assertThat(buffer.position()).isEqualTo(Wire.textSize("a\uD800b\uDC00"));
-        assertThat(Wire.text(buffer.flip(), 10)).isEqualTo("a?b?");
+        Wire.putString(buffer, "a\uD800b\uDC00");
+        assertThat(buffer.position()).isEqualTo(Wire.stringSize("a\uD800b\uDC00"));
+        assertThat(Wire.string(buffer.flip(), 10)).isEqualTo("a?b?");
     }
 
     @Test
     void theLengthOfATextIsCheckedBeforeItsBytesAreRead() {
-        isMalformed(Reason.TOO_LARGE, 0, () -> Wire.text(bytes(5, 'a'), 4));
+        isMalformed(Reason.TOO_LARGE, 0, () -> Wire.string(bytes(5, 'a'), 4));
         isMalformed(Reason.TOO_LARGE, 0, () -> Wire.bytes(bytes(255, 255, 255, 255, 7), 1 << 20));
         isMalformed(Reason.TRUNCATED, 2, () -> Wire.bytes(bytes(100, 'a'), 1 << 20));
-        isMalformed(Reason.BAD_TEXT, 1, () -> Wire.text(bytes(2, 0xC0, 0x80), 4)); // an overlong NUL
-        isMalformed(Reason.BAD_TEXT, 1, () -> Wire.text(bytes(3, 0xED, 0xA0, 0x80), 4)); // a surrogate
-        isMalformed(Reason.BAD_TEXT, 1, () -> Wire.text(bytes(1, 0xFF), 4));
+        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(2, 0xC0, 0x80), 4)); // an overlong NUL
+        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(3, 0xED, 0xA0, 0x80), 4)); // a surrogate
+        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(1, 0xFF), 4));
     }
 
     @ParameterizedTest
@@ -138,7 +138,7 @@ class WireTest {
         isMalformed(Reason.TRUNCATED, 0, () -> Wire.u8(bytes()));
         isMalformed(Reason.TRUNCATED, 3, () -> Wire.i32(bytes(0, 0, 0)));
         isMalformed(Reason.TRUNCATED, 7, () -> Wire.i64(bytes(0, 0, 0, 0, 0, 0, 0)));
-        Fields.to(buffer).bytes(new byte[200], 200);
+        Fields.writer(buffer).bytes(new byte[200], 200);
         assertThat(Wire.bytes(buffer.flip(), 200)).hasSize(200);
     }
 }

@@ -154,7 +154,7 @@ public final class Recorder implements AutoCloseable {
             } catch (RuntimeException fault) {
                 thrown = fault;
             }
-            append(encoder.outcome(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
+            append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
             if (thrown != null) throw thrown;
         }
 

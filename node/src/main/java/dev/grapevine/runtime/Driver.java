@@ -50,7 +50,7 @@ public interface Driver extends AutoCloseable {
     /**
      * Passes a command to the machine.
      *
-     * @return the machine's answer; it always completes. It fails with {@link dev.grapevine.core.RefusedException} if
+     * @return the machine's answer; it always completes. It fails with {@link dev.grapevine.core.RejectedException} if
      *     the machine refuses, with {@link IllegalArgumentException} if an argument exceeds a documented limit, and
      *     with {@link java.util.concurrent.RejectedExecutionException} if the machine has stopped or too many commands
      *     wait

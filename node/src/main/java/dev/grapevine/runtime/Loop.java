@@ -200,7 +200,7 @@ public final class Loop implements AutoCloseable {
             if (!open || !inbox.isEmpty() || nowNanos() >= wakeNanos) return submit(task);
             task.run();
             for (int i = later.size(); i > 0; i--) later.remove().run();
-            boolean isEarlier = selectorChanged || !later.isEmpty() || deadlines.firstNanos() < wakeNanos;
+            boolean isEarlier = selectorChanged || !later.isEmpty() || deadlines.nextDeadlineNanos() < wakeNanos;
             if (isEarlier) wake();
         } finally {
             turn.unlock();
@@ -350,7 +350,7 @@ public final class Loop implements AutoCloseable {
     /** Returns false if another thread has continued the loop meanwhile. */
     private boolean runBrief() {
         if (brief.isEmpty()) return true;
-        wakeNanos = deadlines.firstNanos();
+        wakeNanos = deadlines.nextDeadlineNanos();
         turn.unlock();
         if (!brief.run()) return false;
         turn.lock();
@@ -378,7 +378,7 @@ public final class Loop implements AutoCloseable {
     private void sleep() throws IOException {
         woken = false;
         more = false;
-        wakeNanos = deadlines.firstNanos();
+        wakeNanos = deadlines.nextDeadlineNanos();
         enteredNanos = nowNanos();
         long waitMillis = waitMillis();
         boolean polls = waitMillis != 0 && polling.staysAwake(enteredNanos);
@@ -477,7 +477,7 @@ public final class Loop implements AutoCloseable {
     private void tick() {
         long now = nowNanos();
         long until = now + TICK_BUDGET_NANOS;
-        for (Ready due; now < until && (due = deadlines.due(now)) != null; now = nowNanos()) due.due(now);
+        for (Ready due; now < until && (due = deadlines.peekDue(now)) != null; now = nowNanos()) due.due(now);
     }
 
     private void shutDown() {

@@ -8,7 +8,7 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
@@ -171,7 +171,7 @@ final class Runner implements Ready {
         long id = ++commands;
         if (answer != null) answers.put(id, answer);
         unshared = loop.isCaller() ? answer : null;
-        give(new Input.Commanded(id, command));
+        give(new Input.CommandReceived(id, command));
         unshared = null;
     }
 
@@ -204,7 +204,8 @@ final class Runner implements Ready {
     }
 
     private void onFault(Input input, Throwable fault) {
-        if (fault instanceof IllegalArgumentException && input instanceof Input.Commanded(long id, Command command)) {
+        if (fault instanceof IllegalArgumentException
+                && input instanceof Input.CommandReceived(long id, Command command)) {
             Answer<?> answer = answers.remove(id);
             if (answer != null) {
                 complete(answer, fault);
@@ -214,7 +215,7 @@ final class Runner implements Ready {
         counters.add(Counter.FAULTS, 1);
         RuntimeLog.LOG.error("{}: a bug: the machine threw on {}", settings.name, input, fault);
         mailbox.put(new RuntimeEvent.MachineFault(fault));
-        if (input instanceof Input.Commanded(long id, Command command)) complete(answers.remove(id), fault);
+        if (input instanceof Input.CommandReceived(long id, Command command)) complete(answers.remove(id), fault);
         // The deadline may still be due. Without a pause the loop would spin.
         faultUntilNanos = loop.nowNanos() + FAULT_PAUSE_NANOS;
         reportedNanos = Math.max(reportedNanos, faultUntilNanos);
@@ -249,8 +250,8 @@ final class Runner implements Ready {
             case Effect.Publish(Event event) -> {
                 if (tap.wants(event)) mailbox.put(event);
             }
-            case Effect.Answer(long id, Object result) -> complete(answers.remove(id), result);
-            case Effect.Refuse(long id, String reason) -> complete(answers.remove(id), new RefusedException(reason));
+            case Effect.Complete(long id, Object result) -> complete(answers.remove(id), result);
+            case Effect.Reject(long id, String reason) -> complete(answers.remove(id), new RejectedException(reason));
             case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
         }
     }

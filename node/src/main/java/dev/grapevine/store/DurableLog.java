@@ -1,7 +1,7 @@
 package dev.grapevine.store;
 
 import dev.grapevine.runtime.Answer;
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
@@ -69,7 +69,7 @@ public final class DurableLog implements AutoCloseable {
         final List<Answer<Void>> flushes = new ArrayList<>();
 
         @Nullable
-        Iterator<Stored> all;
+        Iterator<StorageRecord> all;
 
         boolean isLast;
         boolean isUrgent; // a flush will follow at once, so the disk begins now
@@ -128,7 +128,7 @@ public final class DurableLog implements AutoCloseable {
                 LOG.info("{}: the last {} bytes of {} were not stored in full", disk, recovery.tornBytes(), MapLog.LOG);
             if (!log.isUsable()) {
                 log.beginCopy(found.entrySet().stream()
-                        .map(each -> new Stored(each.getKey().bytes(), each.getValue()))
+                        .map(each -> new StorageRecord(each.getKey().bytes(), each.getValue()))
                         .iterator());
                 while (!log.copy()) {}
             }
@@ -148,7 +148,7 @@ public final class DurableLog implements AutoCloseable {
 
     /** The owner has made up for the damage. */
     public void repaired() {
-        if (!isWhole) append(List.of(new Stored(DAMAGED.bytes(), null)));
+        if (!isWhole) append(List.of(new StorageRecord(DAMAGED.bytes(), null)));
     }
 
     /** The listener receives each failure to store something, and null once everything is stored again. */
@@ -162,11 +162,11 @@ public final class DurableLog implements AutoCloseable {
      *
      * @throws IllegalArgumentException if a key is longer than 65,535 bytes, or a key and its value than 128 MiB
      */
-    public void append(List<Stored> changes) {
-        for (Stored each : changes) Records.check(each.key(), each.value());
+    public void append(List<StorageRecord> changes) {
+        for (StorageRecord each : changes) Records.check(each.key(), each.value());
         synchronized (this) {
             if (closed) return;
-            for (Stored each : changes) waiting.changes.put(new Key(each.key()), each.value());
+            for (StorageRecord each : changes) waiting.changes.put(new Key(each.key()), each.value());
             waiting.isUrgent = ++appends == 1 && flushesEach;
             wake(waiting.isUrgent && flusher != writer);
         }
@@ -182,7 +182,7 @@ public final class DurableLog implements AutoCloseable {
      *
      * @param all read later by another thread
      */
-    public synchronized void offer(Iterator<Stored> all) {
+    public synchronized void offer(Iterator<StorageRecord> all) {
         wantsAll = false;
         waiting.all = all;
         notifyAll();

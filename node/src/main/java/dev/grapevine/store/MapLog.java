@@ -1,6 +1,6 @@
 package dev.grapevine.store;
 
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Iterator;
@@ -29,7 +29,7 @@ final class MapLog implements AutoCloseable {
      *
      * @param since later changes
      */
-    private record Copy(LogFile to, Iterator<Stored> rest, Map<Key, byte @Nullable []> since) {}
+    private record Copy(LogFile to, Iterator<StorageRecord> rest, Map<Key, byte @Nullable []> since) {}
 
     private final Disk disk;
     private final long pieceBytes;
@@ -161,7 +161,7 @@ final class MapLog implements AutoCloseable {
      *
      * @param all the map at a moment after everything that was appended before
      */
-    void beginCopy(Iterator<Stored> all) throws IOException {
+    void beginCopy(Iterator<StorageRecord> all) throws IOException {
         giveUpCopy();
         lastId = Math.max(lastId + 1, System.currentTimeMillis());
         try {
@@ -178,7 +178,7 @@ final class MapLog implements AutoCloseable {
         try {
             Map<Key, byte @Nullable []> piece = new LinkedHashMap<>();
             for (long bytes = 0; bytes < pieceBytes && now.rest.hasNext(); ) {
-                Stored next = now.rest.next();
+                StorageRecord next = now.rest.next();
                 byte[] value = next.value();
                 piece.put(new Key(next.key()), value);
                 bytes += next.key().length + (value == null ? 0 : value.length);

@@ -38,9 +38,9 @@ class RecorderTest {
                 ByteBuffer answer = effects.buffer(packet.remaining());
                 effects.add(new Effect.SendDatagram(from, answer.put(packet).flip()));
             }
-            if (input instanceof Input.Commanded(long id, Ask(Object what))) {
+            if (input instanceof Input.CommandReceived(long id, Ask(Object what))) {
                 if (what instanceof String) throw new IllegalArgumentException("no texts");
-                effects.add(new Effect.Answer(id, 1));
+                effects.add(new Effect.Complete(id, 1));
             }
         }
 
@@ -108,8 +108,8 @@ class RecorderTest {
         Entry.Handled second = (Entry.Handled) entries.get(2);
         assertThat(second.nowNanos()).isEqualTo(1);
         assertThat(second.input()).isEqualTo(new Input.Datagram(PEER, ByteBuffer.wrap(new byte[] {1, 0, 0, 0, 0})));
-        assertThat(second.outcome().effects()).hasSize(1);
-        assertThat(second.outcome().nextDeadlineNanos()).isEqualTo(7);
+        assertThat(second.result().effects()).hasSize(1);
+        assertThat(second.result().nextDeadlineNanos()).isEqualTo(7);
         assertThat(((Entry.Handled) entries.get(4)).input()).isEqualTo(new Input.Paused(17));
         assertThat(entries.getLast()).isEqualTo(new Entry.End(4));
         assertThat(recorder.lostInputs()).isZero();
@@ -119,26 +119,26 @@ class RecorderTest {
     void aCommandThatCannotBeRecordedIsNamedAndTheNextOneIsRecorded() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
         Machine machine = recorder.around(new Echo());
-        give(machine, new Input.Commanded(1, new Ask(new Thread())), 0);
-        give(machine, new Input.Commanded(2, new Ask(List.of(1L, 2L))), 1);
+        give(machine, new Input.CommandReceived(1, new Ask(new Thread())), 0);
+        give(machine, new Input.CommandReceived(2, new Ask(List.of(1L, 2L))), 1);
         recorder.close();
         List<Entry> entries = read(recorder.folder());
         Entry.Handled first = (Entry.Handled) entries.get(1);
-        assertThat(((Input.Commanded) first.input()).command())
+        assertThat(((Input.CommandReceived) first.input()).command())
                 .isEqualTo(new Unrecordable(Ask.class.getName(), "a value of java.lang.Thread"));
-        assertThat(first.outcome().effects()).hasSize(1);
+        assertThat(first.result().effects()).hasSize(1);
     }
 
     @Test
     void anExceptionOfTheMachineIsRecordedAndThrown() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
         Machine machine = recorder.around(new Echo());
-        assertThatThrownBy(() -> give(machine, new Input.Commanded(1, new Ask("text")), 0))
+        assertThatThrownBy(() -> give(machine, new Input.CommandReceived(1, new Ask("text")), 0))
                 .hasMessage("no texts");
         recorder.close();
         Entry.Handled handled = (Entry.Handled) read(recorder.folder()).get(1);
-        assertThat(handled.input()).isEqualTo(new Input.Commanded(1, new Ask("text")));
-        assertThat(handled.outcome().thrown()).isEqualTo(IllegalArgumentException.class.getName());
+        assertThat(handled.input()).isEqualTo(new Input.CommandReceived(1, new Ask("text")));
+        assertThat(handled.result().thrown()).isEqualTo(IllegalArgumentException.class.getName());
     }
 
     @Test

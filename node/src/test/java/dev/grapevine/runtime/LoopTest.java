@@ -7,7 +7,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Input;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -312,10 +312,10 @@ class LoopTest {
         CompletableFuture<Object> hogged = hog.command(new Toy.Hog(400_000_000));
         perform(host, new Effect.SendDatagram(echo.address(), bytes("x")));
         Toy.Seen paused = one.await(Input.Paused.class);
-        assertThat(((Input.Paused) paused.input()).lostNanos()).isBetween(100_000_000L, 5_000_000_000L);
+        assertThat(((Input.Paused) paused.input()).pauseNanos()).isBetween(100_000_000L, 5_000_000_000L);
         one.await(Input.Tick.class);
         assertThatThrownBy(hogged::get)
-                .hasCauseInstanceOf(RefusedException.class)
+                .hasCauseInstanceOf(RejectedException.class)
                 .hasMessageContaining("hogged");
         assertThat(host.count(Counter.PAUSED_NANOS)).isGreaterThan(100_000_000);
     }

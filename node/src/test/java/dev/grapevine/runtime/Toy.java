@@ -68,7 +68,7 @@ final class Toy implements Machine {
         if (input instanceof Input.StreamBytes(long stream, ByteBuffer piece)) bytes = bytes(piece);
         seen.add(new Seen(input, bytes, nowNanos, Thread.currentThread().getName()));
         if (input instanceof Input.Tick && nowNanos >= deadlineNanos) deadlineNanos = Long.MAX_VALUE;
-        if (input instanceof Input.Commanded(long id, Command command)) obey(id, command, nowNanos, effects);
+        if (input instanceof Input.CommandReceived(long id, Command command)) obey(id, command, nowNanos, effects);
         if (reaction != null) reaction.accept(input, effects);
     }
 
@@ -77,13 +77,13 @@ final class Toy implements Machine {
             case Do(List<Effect> wanted, long deadline) -> {
                 wanted.forEach(effects::add);
                 if (deadline != 0) deadlineNanos = nowNanos + deadline;
-                effects.add(new Effect.Answer(id, nowNanos));
+                effects.add(new Effect.Complete(id, nowNanos));
             }
             case Fail(RuntimeException fault) -> throw fault;
             case Hog(long nanos) -> {
                 long until = System.nanoTime() + nanos;
                 while (System.nanoTime() < until) Thread.onSpinWait();
-                effects.add(new Effect.Refuse(id, "hogged"));
+                effects.add(new Effect.Reject(id, "hogged"));
             }
             default -> throw new IllegalArgumentException("what is " + command);
         }

@@ -1,6 +1,6 @@
 package dev.grapevine.store;
 
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +32,7 @@ public final class StoredMap implements AutoCloseable {
     public void put(byte[] key, byte @Nullable [] value) {
         if (value == null) state.remove(new Key(key));
         else state.put(new Key(key), value);
-        log.append(List.of(new Stored(key, value)));
+        log.append(List.of(new StorageRecord(key, value)));
         offer();
     }
 
@@ -41,9 +41,9 @@ public final class StoredMap implements AutoCloseable {
         if (log.wantsAll()) log.offer(all(state));
     }
 
-    static Iterator<Stored> all(Map<Key, byte[]> state) {
-        List<Stored> all = new ArrayList<>();
-        state.forEach((key, value) -> all.add(new Stored(key.bytes(), value)));
+    static Iterator<StorageRecord> all(Map<Key, byte[]> state) {
+        List<StorageRecord> all = new ArrayList<>();
+        state.forEach((key, value) -> all.add(new StorageRecord(key.bytes(), value)));
         return all.iterator();
     }
 

@@ -135,7 +135,7 @@ final class Processes {
             return;
         }
         replies.put(asked.id(), new Open(host, asked.reply()));
-        give(host, new Input.Commanded(asked.id(), asked.command()), null);
+        give(host, new Input.CommandReceived(asked.id(), asked.command()), null);
     }
 
     void resolved(Host host, int epoch, Input.Resolved resolved) {
@@ -251,7 +251,7 @@ final class Processes {
             machineOf(host).handle(input, host.clock.localNanos(now), effects);
         } catch (RuntimeException failure) {
             effects.clear();
-            if (failure instanceof IllegalArgumentException limit && input instanceof Input.Commanded asked) {
+            if (failure instanceof IllegalArgumentException limit && input instanceof Input.CommandReceived asked) {
                 simulation.hash().add(String.valueOf(failure.getMessage()));
                 Open open = replies.remove(asked.id());
                 if (open != null) open.reply().refuse(limit);
@@ -295,12 +295,12 @@ final class Processes {
                 simulation.hash().add(publish.event().getClass().getName().hashCode());
                 host.factory.published(publish.event(), host.disk);
             }
-            case Effect.Answer(long id, Object result) -> {
+            case Effect.Complete(long id, Object result) -> {
                 simulation.hash().add(~id);
                 Open open = replies.remove(id);
                 if (open != null) open.reply().answer(result);
             }
-            case Effect.Refuse(long id, String reason) -> {
+            case Effect.Reject(long id, String reason) -> {
                 simulation.hash().add(reason);
                 Open open = replies.remove(id);
                 if (open != null) open.reply().refuse(reason);
@@ -336,7 +336,7 @@ final class Processes {
             case Input.StreamDrained ignored -> 5;
             case Input.StreamEnded ignored -> 6;
             case Input.StreamClosed ignored -> 7;
-            case Input.Commanded ignored -> 8;
+            case Input.CommandReceived ignored -> 8;
             case Input.WallClock ignored -> 9;
             case Input.Resolved ignored -> 10;
             case Input.Paused ignored -> 11;

@@ -9,10 +9,10 @@ import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
 import dev.grapevine.stack.NodeMachine;
-import dev.grapevine.state.SeenBy;
+import dev.grapevine.state.LocalWrite;
+import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
-import dev.grapevine.state.Update;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ class NamesTest {
 
     private void agree(Host second) {
         for (Host host : sim.hosts()) {
-            if (host.machine() == null || node(host).membership().holderOfName() != null) continue;
+            if (host.machine() == null || node(host).membership().conflictingMember() != null) continue;
             assertThat(node(host).membership().liveMembers()).isEqualTo(NODES);
             assertThat(node(host).membership().member("n2"))
                     .isEqualTo(node(second).membership().self());
@@ -103,7 +103,7 @@ class NamesTest {
         sim.runFor(Duration.ofSeconds(3));
         assertThat(joined.refusal())
                 .contains(first.address().toString(), second.address().toString(), "same name");
-        assertThat(node(first).membership().holderOfName()).isNull();
+        assertThat(node(first).membership().conflictingMember()).isNull();
     }
 
     @ParameterizedTest(name = "its address changes meanwhile: {0}")
@@ -120,7 +120,7 @@ class NamesTest {
         }
         sim.crash(sim.hosts().get(2));
         sim.runFor(Duration.ofSeconds(30));
-        assertThat(node(second).membership().holderOfName()).isNull();
+        assertThat(node(second).membership().conflictingMember()).isNull();
         assertThat(node(second).membership().self().address()).isEqualTo(second.address());
         agree(second);
     }
@@ -147,27 +147,27 @@ class NamesTest {
         if (elsewhere) sim.move(host, Address.ipv4(0x0A00_0099, 7946));
         sim.restart(host);
         sim.runFor(Duration.ofMillis(1));
-        StateKey early = StateKey.fact("n2", "early");
-        Update first = write(host, early);
-        Update again = write(host, early);
-        Update shared = write(host, StateKey.shared("map", "key"));
+        StateKey early = StateKey.nodeState("n2", "early");
+        LocalWrite first = write(host, early);
+        LocalWrite again = write(host, early);
+        LocalWrite shared = write(host, StateKey.shared("map", "key"));
         join(host, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(2));
         agree();
         assertThat(node(host).membership().self().generation()).isGreaterThan(life);
-        for (Update update : List.of(first, again, shared, write(host, StateKey.fact("n2", "late")))) {
-            Reply seen = sim.command(host, new StateCommand.Await(update, -1));
+        for (LocalWrite update : List.of(first, again, shared, write(host, StateKey.nodeState("n2", "late")))) {
+            Reply seen = sim.command(host, new StateCommand.AwaitReplication(update, -1));
             sim.runFor(Duration.ofSeconds(20));
-            assertThat(seen.result()).isInstanceOf(SeenBy.class);
+            assertThat(seen.result()).isInstanceOf(ReplicationProgress.class);
         }
         for (Host each : sim.hosts())
             assertThat(node(each).state().store().get(early).hasValue()).isTrue();
     }
 
-    private Update write(Host host, StateKey key) {
+    private LocalWrite write(Host host, StateKey key) {
         Reply written = sim.command(host, new StateCommand.Write(key, new byte[] {1}, null, false));
         sim.runFor(Duration.ofMillis(1));
-        return (Update) written.result();
+        return (LocalWrite) written.result();
     }
 
     @ParameterizedTest(name = "the older half has n{0}")
@@ -180,12 +180,12 @@ class NamesTest {
         Host replacement = add("n2");
         join(replacement, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(60));
-        assertThat(node(replacement).membership().holderOfName()).isNull();
+        assertThat(node(replacement).membership().conflictingMember()).isNull();
         sim.network().heal(cut);
         sim.runFor(Duration.ofMinutes(3));
         Host old = sim.hosts().get(2);
-        boolean oldStays = node(old).membership().holderOfName() == null;
-        assertThat(node(replacement).membership().holderOfName() == null).isNotEqualTo(oldStays);
+        boolean oldStays = node(old).membership().conflictingMember() == null;
+        assertThat(node(replacement).membership().conflictingMember() == null).isNotEqualTo(oldStays);
         agree(oldStays ? old : replacement);
     }
 
@@ -196,7 +196,7 @@ class NamesTest {
         if (!isSeed) cluster();
         Host host = sim.add(start -> machine("two", start, elsewhere));
         sim.runFor(Duration.ofMillis(10));
-        sim.command(host, new MemberCommand.ListensOn(List.of(elsewhere, host.address())));
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, host.address())));
         if (isSeed) join(add("other"), host);
         else join(host, sim.hosts().get(0));
         sim.runFor(Duration.ofSeconds(3));
@@ -212,13 +212,13 @@ class NamesTest {
         Address old = host.address();
         Address now = Address.ipv4((int) old.low() + 100, old.port());
         Address elsewhere = Address.ipv4(0xAC10_0001, old.port());
-        sim.command(host, new MemberCommand.ListensOn(List.of(elsewhere, old)));
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, old)));
         sim.move(host, now);
         if (!knowsAtOnce) { // its other address seems good until a peer reports where its packets come from
             sim.command(host, new MemberCommand.SetAddress(elsewhere));
             sim.runFor(Duration.ofSeconds(30));
         }
-        sim.command(host, new MemberCommand.ListensOn(List.of(elsewhere, now)));
+        sim.command(host, new MemberCommand.SetListenAddresses(List.of(elsewhere, now)));
         sim.runFor(Duration.ofSeconds(30));
         for (Host each : sim.hosts()) {
             Member member = node(each).membership().member("n2");

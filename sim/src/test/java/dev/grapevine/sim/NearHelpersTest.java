@@ -64,7 +64,7 @@ class NearHelpersTest {
         String first = sim.hosts().getFirst().address().toString();
         for (Host host : sim.hosts()) sim.command(host, new MemberCommand.Join(List.of(first)));
         sim.runFor(Duration.ofSeconds(300)); // until all nodes know the coordinates of the others
-        for (Host host : sim.hosts()) if (!near) node(host).membership().prefer((relay, target) -> -1);
+        for (Host host : sim.hosts()) if (!near) node(host).membership().preferRelays((relay, target) -> -1);
         Help help = new Help();
         sim.observe(help);
         sim.network().link(Link.LAN.latency(new Latency.Matrix(sites)).loss(0.2));

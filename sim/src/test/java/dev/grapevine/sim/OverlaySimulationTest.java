@@ -10,7 +10,7 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.state.StateCommand;
@@ -56,7 +56,7 @@ class OverlaySimulationTest {
     private void publish(int from, int messages) {
         for (int i = 0; i < messages; i++) {
             sim.command(
-                    sim.hosts().get(from), new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[100]));
+                    sim.hosts().get(from), new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[100]));
             sim.runFor(Duration.ofMillis(20));
         }
     }
@@ -125,7 +125,7 @@ class OverlaySimulationTest {
         for (Host host : sim.hosts()) {
             NodeMachine node = (NodeMachine) host.machine();
             assertThat(node.membership().members()).hasSizeBetween(2, 6);
-            assertThat(node.membership().reserve()).hasSizeLessThanOrEqualTo(30);
+            assertThat(node.membership().passiveView()).hasSizeLessThanOrEqualTo(30);
         }
     }
 
@@ -143,12 +143,12 @@ class OverlaySimulationTest {
             }
         });
         sim.runFor(Duration.ofSeconds(10));
-        sim.command(sim.hosts().get(7), new Gossip(new byte[10]));
+        sim.command(sim.hosts().get(7), new PublishRumor(new byte[10]));
         for (Host host : sim.hosts()) sim.command(host, new AggregateCommand.Contribute("load", 1));
         sim.runFor(Duration.ofSeconds(40));
         assertThat(rumors).containsOnly(1);
         for (double sum : sums) assertThat(sum).isCloseTo(60, within(0.6));
-        Reply refused = sim.command(sim.hosts().get(7), new StateCommand.Follow());
+        Reply refused = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
         sim.runFor(Duration.ofMillis(1));
         assertThat(refused.refusal()).contains("neighbours only");
     }

@@ -3,7 +3,7 @@ package dev.grapevine.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Effect;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
@@ -27,7 +27,7 @@ class QuietRumorTest {
         });
         Host first = sim.hosts().get(0);
         Host second = sim.hosts().get(1);
-        sim.command(first, new Gossip(new byte[] {1}));
+        sim.command(first, new PublishRumor(new byte[] {1}));
         sim.runFor(Duration.ofSeconds(60)); // alone: it knows no other node
         assertThat(receivers).containsExactly(0);
         sim.command(second, new MemberCommand.Join(List.of(first.address().toString())));

@@ -12,7 +12,7 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.query.QueryCommand;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeEvent;
@@ -59,7 +59,7 @@ class StrangerTest {
         sim.observe(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
-                if (effect instanceof Effect.Publish(Event event) && !(event instanceof NodeEvent.Remember))
+                if (effect instanceof Effect.Publish(Event event) && !(event instanceof NodeEvent.KnownPeersChanged))
                     events.add(event);
                 if (effect instanceof Effect.SendDatagram(Address to, ByteBuffer packet) && to.equals(VICTIM))
                     victimsBytes += packet.remaining();
@@ -86,9 +86,9 @@ class StrangerTest {
 
     private void busy() {
         List<Host> hosts = sim.hosts();
-        sim.command(hosts.get(1), new Gossip(new byte[50]));
-        sim.command(hosts.get(2), new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[300]));
-        sim.command(hosts.get(3), new QueryCommand.Ask("uptime", new byte[0], Map.of(), 0));
+        sim.command(hosts.get(1), new PublishRumor(new byte[50]));
+        sim.command(hosts.get(2), new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[300]));
+        sim.command(hosts.get(3), new QueryCommand.Start("uptime", new byte[0], Map.of(), 0));
         sim.runFor(Duration.ofSeconds(3));
         sim.command(hosts.get(5), new MemberCommand.Leave());
         sim.runFor(Duration.ofSeconds(5));
@@ -127,7 +127,7 @@ class StrangerTest {
         Host sender = sim.hosts().get(2);
         Wiretap tap = Wiretap.on(sim, 1_000_000);
         sim.loseSent(sender, new Loss.Independent(1));
-        sim.command(sender, new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[3]));
+        sim.command(sender, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[3]));
         sim.runFor(Duration.ofMillis(10));
         sim.crash(sender);
         sim.runFor(Duration.ofHours(13));
@@ -154,7 +154,7 @@ class StrangerTest {
     private record Parrot(Address to, byte[] received) implements Machine {
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
-            if (input instanceof Input.Commanded) effects.add(new Effect.OpenStream(1, to, 1_000_000_000L));
+            if (input instanceof Input.CommandReceived) effects.add(new Effect.OpenStream(1, to, 1_000_000_000L));
             if (input instanceof Input.StreamConnected)
                 effects.add(new Effect.WriteStream(1, ByteBuffer.wrap(received)));
         }
@@ -180,8 +180,8 @@ class StrangerTest {
                             .write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
             }
         });
-        sim.command(sim.hosts().get(1), new TopicCommand.Publish("t", Guarantee.REPAIRED, 60_000, new byte[9_000]));
-        sim.command(sim.hosts().get(2), new Gossip(new byte[9_000]));
+        sim.command(sim.hosts().get(1), new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[9_000]));
+        sim.command(sim.hosts().get(2), new PublishRumor(new byte[9_000]));
         sim.runFor(Duration.ofMinutes(5));
         assertThat(events).hasSize(2 * NODES);
         events.clear();
@@ -215,7 +215,7 @@ class StrangerTest {
     @Test
     void nobodyUsesTheOldKeyAfterARotation() {
         cluster(KeyRing.of(key(1)));
-        for (Host host : sim.hosts()) sim.command(host, new NodeCommand.AddKey(key(2)));
+        for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
@@ -229,7 +229,7 @@ class StrangerTest {
     @Test
     void aNodeThatRestartsInTheMiddleOfARotationJoins() {
         cluster(KeyRing.of(key(1)));
-        for (Host host : sim.hosts()) sim.command(host, new NodeCommand.AddKey(key(2)));
+        for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
@@ -243,7 +243,7 @@ class StrangerTest {
             assertThat(liveMembers()).containsOnly(NODES);
         }
         events.clear();
-        sim.command(sim.hosts().get(3), new Gossip(new byte[5_000]));
+        sim.command(sim.hosts().get(3), new PublishRumor(new byte[5_000]));
         sim.runFor(Duration.ofSeconds(10));
         assertThat(events).filteredOn(Rumor.class::isInstance).hasSize(NODES);
     }
@@ -252,7 +252,7 @@ class StrangerTest {
     void aNodeThatForgetsSendersLosesNoMembers() {
         cluster(KeyRing.of(key(1)));
         Wiretap tap = Wiretap.on(sim, 1_000);
-        sim.command(sim.hosts().get(1), new Gossip(new byte[50]));
+        sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
         // A clock that jumps again and again makes a node another sender each time, as thousands of restarts would.
         for (int i = 0; i < 4_500; i++) {
             sim.setWallOffset(sim.hosts().get(2), i % 2 * 20_000);
@@ -277,15 +277,17 @@ class StrangerTest {
         Address seed = sim.hosts().getFirst().address();
         assertThat(refused())
                 .containsExactlyInAnyOrder(
-                        new NodeEvent.Refused(wrong.address(), Reason.UNKNOWN_KEY, 1),
-                        new NodeEvent.Refused(seed, Reason.UNKNOWN_KEY, 1),
-                        new NodeEvent.Refused(clear.address(), Reason.WRONG_PROTECTION, 1),
-                        new NodeEvent.Refused(seed, Reason.WRONG_PROTECTION, 1));
+                        new NodeEvent.PacketsRejected(wrong.address(), Reason.UNKNOWN_KEY, 1),
+                        new NodeEvent.PacketsRejected(seed, Reason.UNKNOWN_KEY, 1),
+                        new NodeEvent.PacketsRejected(clear.address(), Reason.ENCRYPTION_MISMATCH, 1),
+                        new NodeEvent.PacketsRejected(seed, Reason.ENCRYPTION_MISMATCH, 1));
         sim.runFor(Duration.ofMinutes(1));
         assertThat(refused()).as("once a minute each").hasSize(8);
     }
 
     private List<Event> refused() {
-        return events.stream().filter(NodeEvent.Refused.class::isInstance).toList();
+        return events.stream()
+                .filter(NodeEvent.PacketsRejected.class::isInstance)
+                .toList();
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.sim;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -9,7 +9,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.wire.KeyRing;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +38,9 @@ final class TestNodes {
                 keys,
                 secret,
                 membership,
-                new RumorSettings(membership.gossipNanos(), 1, Exchange.PUSH_PULL, false),
+                new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                 List.of(),
-                PartSettings.DEFAULT);
+                ProtocolSettings.DEFAULT);
         return new NodeMachine(settings, start.random());
     }
 }

@@ -64,16 +64,16 @@ final class Toy implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         switch (input) {
             case Input.Datagram(Address from, ByteBuffer packet) -> onPacket(from, packet, nowNanos, effects);
-            case Input.Commanded(long id, Publish(long rumor)) -> {
+            case Input.CommandReceived(long id, Publish(long rumor)) -> {
                 learn(rumor, nowNanos, effects);
-                effects.add(new Effect.Answer(id, rumor));
+                effects.add(new Effect.Complete(id, rumor));
             }
-            case Input.Commanded(long id, Open open) -> {
+            case Input.CommandReceived(long id, Open open) -> {
                 opening.put(nextStream, open);
                 effects.add(new Effect.OpenStream(nextStream, open.to(), 5_000_000_000L));
-                effects.add(new Effect.Answer(id, nextStream++));
+                effects.add(new Effect.Complete(id, nextStream++));
             }
-            case Input.Commanded(long id, Command other) -> effects.add(new Effect.Refuse(id, "not " + other));
+            case Input.CommandReceived(long id, Command other) -> effects.add(new Effect.Reject(id, "not " + other));
             case Input.Tick() -> {
                 if (nowNanos >= nextRoundNanos) push(nowNanos, effects);
             }

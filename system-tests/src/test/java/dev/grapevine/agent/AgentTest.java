@@ -587,7 +587,7 @@ class AgentTest {
         Agent a = start("a", Map.of());
         Member alive = a.node().members().getFirst();
         Instance sure = new Instance(alive, Service.named("web"));
-        Instance doubted = new Instance(alive.as(Status.SUSPECT, 0), Service.named("web"));
+        Instance doubted = new Instance(alive.withStatus(Status.SUSPECT, 0), Service.named("web"));
         assertThat(DnsNames.surest(List.of(doubted, sure))).containsExactly(sure);
         assertThat(DnsNames.surest(List.of(doubted))).containsExactly(doubted);
     }

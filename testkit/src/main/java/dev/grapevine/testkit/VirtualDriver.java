@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent;
@@ -128,7 +128,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         if (refusal == null) answer.complete(reply.result());
         else
             answer.completeExceptionally(
-                    reply.brokenLimit() == null ? new RefusedException(refusal) : reply.brokenLimit());
+                    reply.brokenLimit() == null ? new RejectedException(refusal) : reply.brokenLimit());
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
 import dev.grapevine.Seen;
 import dev.grapevine.Topic;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.nio.file.Path;
@@ -236,7 +236,7 @@ class SimulatedClusterTest {
         assertThatThrownBy(() -> a.awaitMembers(4, SOON))
                 .isInstanceOf(AwaitException.class)
                 .hasMessageContaining("knows 3 alive");
-        assertThatThrownBy(() -> a.gossip(new byte[2 << 20]).join()).hasCauseInstanceOf(RefusedException.class);
+        assertThatThrownBy(() -> a.gossip(new byte[2 << 20]).join()).hasCauseInstanceOf(RejectedException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().get(1, TimeUnit.SECONDS))
                 .isInstanceOf(TimeoutException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a)

@@ -38,7 +38,7 @@ public final class BroadcastCommand implements Callable<Integer> {
             paramLabel = "KIND",
             description = "best-effort (99%% arrive while links lose at most 10%%), repaired (all arrive) or ordered"
                     + " (all arrive in order). Default: repaired.")
-    Guarantee guarantee = Guarantee.REPAIRED;
+    Guarantee guarantee = Guarantee.RELIABLE;
 
     @Option(
             names = "--size",

@@ -8,7 +8,7 @@ import dev.grapevine.cli.output.Progress;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.core.RefusedException;
+import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.sim.Quantile;
 import dev.grapevine.topic.TopicAim;
@@ -144,8 +144,8 @@ final class BroadcastDemo implements AutoCloseable {
             else contradicting.add(node);
         }
         if (!(event instanceof TopicEvent.Delivered delivered)
-                || !delivered.source().topic().equals(TOPIC)) return;
-        int sender = byName.getOrDefault(delivered.source().origin(), -1);
+                || !delivered.publisher().topic().equals(TOPIC)) return;
+        int sender = byName.getOrDefault(delivered.publisher().origin(), -1);
         if (sender < 0 || sender >= options.senders) return;
         long atNanos = nodes.get(node).startNanos() + delivered.atNanos();
         receivers.get(node).take(sender, (int) delivered.sequence(), atNanos, delivered.hops(), delivered.from());
@@ -179,7 +179,7 @@ final class BroadcastDemo implements AutoCloseable {
         try {
             last = waiting.removeFirst().join();
         } catch (CompletionException refused) {
-            if (refused.getCause() instanceof RefusedException reason)
+            if (refused.getCause() instanceof RejectedException reason)
                 throw new IllegalStateException("a message was refused: " + reason.getMessage(), refused);
             throw refused;
         }
@@ -267,8 +267,8 @@ final class BroadcastDemo implements AutoCloseable {
         boolean held = twice == 0
                 && switch (options.guarantee) {
                     case BEST_EFFORT -> got >= leastCoverage() * due;
-                    case REPAIRED -> complete;
-                    case ORDERED -> complete && outOfOrder == 0;
+                    case RELIABLE -> complete;
+                    case FIFO -> complete && outOfOrder == 0;
                 };
         boolean byStream = options.size > 1_200;
         return new BroadcastResult(

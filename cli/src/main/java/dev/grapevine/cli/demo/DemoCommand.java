@@ -6,7 +6,7 @@ import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -66,7 +66,7 @@ public final class DemoCommand implements Callable<Integer> {
     private int fanout = 1;
 
     @Option(names = "--exchange", paramLabel = "WAY", description = "push, pull or push-pull (default: push-pull).")
-    private Exchange exchange = Exchange.PUSH_PULL;
+    private GossipMode exchange = GossipMode.PUSH_PULL;
 
     @Option(names = "--interval", paramLabel = "TIME", description = "The period, such as 50ms or 1s (default: 100ms).")
     private Duration interval = Duration.ofMillis(100);
@@ -209,9 +209,8 @@ public final class DemoCommand implements Callable<Integer> {
 
     /** As in the textbook, nodes exchange in every period, even when nothing is new. */
     private static NodeSettings exchangeAlways(NodeSettings settings) {
-        RumorSettings rumors = settings.exchange();
-        return settings.withExchange(
-                new RumorSettings(rumors.periodNanos(), rumors.fanout(), rumors.direction(), true));
+        RumorSettings rumors = settings.rumors();
+        return settings.withRumors(new RumorSettings(rumors.intervalNanos(), rumors.fanout(), rumors.mode(), true));
     }
 
     private synchronized void onEvent(int node, Event event, Cluster cluster) {
@@ -346,13 +345,13 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /** Reads {@code push-pull} and the other ways. */
-    public static final class ExchangeConverter implements ITypeConverter<Exchange> {
+    public static final class ExchangeConverter implements ITypeConverter<GossipMode> {
         @Override
-        public Exchange convert(String text) {
+        public GossipMode convert(String text) {
             return switch (text) {
-                case "push" -> Exchange.PUSH;
-                case "pull" -> Exchange.PULL;
-                case "push-pull" -> Exchange.PUSH_PULL;
+                case "push" -> GossipMode.PUSH;
+                case "pull" -> GossipMode.PULL;
+                case "push-pull" -> GossipMode.PUSH_PULL;
                 default -> throw new TypeConversionException("'" + text + "' is not push, pull or push-pull");
             };
         }

@@ -1,11 +1,11 @@
 package dev.grapevine.cli.inspect;
 
 import dev.grapevine.core.Effects;
-import dev.grapevine.stack.Frames;
+import dev.grapevine.stack.FrameDecoder;
 import dev.grapevine.stack.Inspection;
-import dev.grapevine.stack.Part;
-import dev.grapevine.stack.Report;
-import dev.grapevine.stack.StreamSeal;
+import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.stack.StreamSession;
+import dev.grapevine.stack.TypedMessage;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.KeyRing;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class Inquiry {
     private static final int MAX_ANSWER_BYTES = 17 << 20;
 
-    private final StreamSeal seal;
-    private final Frames frames = new Frames(MAX_ANSWER_BYTES);
-    private final Part question;
+    private final StreamSession seal;
+    private final FrameDecoder frames = new FrameDecoder(MAX_ANSWER_BYTES);
+    private final TypedMessage question;
     private boolean asked;
 
     /**
@@ -29,8 +29,8 @@ final class Inquiry {
      * @param member the member to ask about; empty for all
      */
     Inquiry(String cluster, @Nullable KeyRing keys, long secret, String member) {
-        seal = new StreamSeal(new Envelope(cluster, keys, secret));
-        question = new Part(Inspection.TYPE, new Inspection.Question(member));
+        seal = new StreamSession(new Envelope(cluster, keys, secret));
+        question = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
     }
 
     /** What to send next: at first, and after each call of {@link #received}. Mostly empty. */
@@ -38,8 +38,8 @@ final class Inquiry {
         if (asked || !seal.isReady()) return new byte[0];
         asked = true;
         Effects buffers = new Effects();
-        ByteBuffer first = seal.frame(buffers); // the node first wants a packet without messages
-        ByteBuffer second = seal.frame(buffers, question);
+        ByteBuffer first = seal.encodeFrame(buffers); // the node first wants a packet without messages
+        ByteBuffer second = seal.encodeFrame(buffers, question);
         ByteBuffer both = ByteBuffer.allocate(first.remaining() + second.remaining());
         return both.put(first).put(second).array();
     }
@@ -52,21 +52,21 @@ final class Inquiry {
      * @throws IllegalStateException if the owner of the node refuses questions
      */
     @Nullable
-    Report received(ByteBuffer piece) {
+    InspectionReport received(ByteBuffer piece) {
         frames.add(piece);
         for (ByteBuffer packet; (packet = frames.next()) != null; ) {
             if (!seal.isReady()) {
-                seal.greeted(packet);
+                seal.onHello(packet);
                 continue;
             }
             List<byte[]> reports = new ArrayList<>();
-            Part.forEach(seal.open(packet), (fields, type) -> {
-                if (type == Inspection.TYPE) reports.add(Fields.from(fields).raw(new byte[0], fields.remaining()));
+            TypedMessage.forEach(seal.decode(packet), (fields, type) -> {
+                if (type == Inspection.TYPE) reports.add(Fields.reader(fields).raw(new byte[0], fields.remaining()));
             });
             if (reports.isEmpty()) continue;
             if (reports.getFirst().length == 0)
                 throw new IllegalStateException("the node's owner refuses questions of tools");
-            return Report.decode(reports.getFirst());
+            return InspectionReport.decode(reports.getFirst());
         }
         return null;
     }

@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -28,26 +28,26 @@ public final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Report report = target.ask("", output);
+        InspectionReport report = target.ask("", output);
         Page page = page(report).table("Members", List.of("name", "status", "address", "tags", "why"), rows(report));
-        int missing = report.known() - report.members().size();
+        int missing = report.memberCount() - report.members().size();
         if (missing > 0) page.text("... and " + missing + " more, which are too many for one answer");
         return output.show(report, page, true);
     }
 
     /** A page that says which node answered, and whether it is kept out of its cluster. */
-    static Page page(Report report) {
-        Map<String, Long> counters = report.counters();
-        Page page = new Page(report.node() + " at " + report.address() + " knows " + report.known()
-                + (report.known() == 1 ? " member: " : " members: ")
+    static Page page(InspectionReport report) {
+        Map<String, Long> counters = report.metrics();
+        Page page = new Page(report.node() + " at " + report.address() + " knows " + report.memberCount()
+                + (report.memberCount() == 1 ? " member: " : " members: ")
                 + counters.entrySet().stream()
                         .filter(each -> each.getKey().startsWith("members_") && each.getValue() > 0)
                         .map(each -> each.getValue() + " " + each.getKey().substring("members_".length()))
                         .collect(Collectors.joining(", ")));
-        return report.problem() == null ? page : page.verdict(false, "It is outside: " + report.problem());
+        return report.nameConflict() == null ? page : page.verdict(false, "It is outside: " + report.nameConflict());
     }
 
-    private static List<List<String>> rows(Report report) {
+    private static List<List<String>> rows(InspectionReport report) {
         return report.members().stream()
                 .map(each -> List.of(
                         each.name(),

@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cli.output.Keys;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.MalformedPacketException;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class Target {
      *
      * @throws IOException if there is no answer; the message says what to do
      */
-    Report ask(String member, Output output) throws IOException {
+    InspectionReport ask(String member, Output output) throws IOException {
         List<byte[]> given = keys.all(output);
         KeyRing ring = given.isEmpty() ? null : KeyRing.of(given.getFirst());
         InetSocketAddress address = output.address(at, DEFAULT_PORT);
@@ -56,7 +56,7 @@ final class Target {
                 int count = socket.getInputStream().read(piece);
                 if (count < 0) throw new IOException(hungUp(address, refusal(ring != null, greeted)));
                 greeted = true;
-                Report report = inquiry.received(ByteBuffer.wrap(piece, 0, count));
+                InspectionReport report = inquiry.received(ByteBuffer.wrap(piece, 0, count));
                 if (report != null) return report;
             }
         } catch (SocketTimeoutException silent) {
@@ -70,7 +70,7 @@ final class Target {
                     switch (foreign.reason()) {
                         case OTHER_CLUSTER ->
                             at + " belongs to another cluster than \"" + cluster + "\": see --cluster";
-                        case WRONG_PROTECTION -> at + " wants the cluster's key: set " + Keys.VARIABLE;
+                        case ENCRYPTION_MISMATCH -> at + " wants the cluster's key: set " + Keys.VARIABLE;
                         default -> at + " does not speak Grapevine's protocol, or another version of it";
                     });
         } catch (RecordingException different) {

@@ -4,7 +4,7 @@ import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Pace;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -45,11 +45,11 @@ public final class TopCommand implements Callable<Integer> {
     }
 
     private void look() throws IOException {
-        Report report = target.ask(node, output);
+        InspectionReport report = target.ask(node, output);
         node = report.node(); // from now on without the list of the others
         long now = System.nanoTime();
         double seconds = (now - beforeNanos) / 1e9;
-        List<Row> rows = report.counters().entrySet().stream()
+        List<Row> rows = report.metrics().entrySet().stream()
                 .filter(each -> each.getValue() != 0)
                 .map(each -> new Row(
                         each.getKey(),
@@ -58,7 +58,7 @@ public final class TopCommand implements Callable<Integer> {
                                 (each.getValue() - before.getOrDefault(each.getKey(), each.getValue())) / seconds)))
                 .sorted(Comparator.comparing(Row::perSecond).reversed().thenComparing(Row::counter))
                 .toList();
-        before = report.counters();
+        before = report.metrics();
         beforeNanos = now;
         if (!pace.isOnce()) output.clear();
         output.show(report, MembersCommand.page(report).records("Counters", rows), true);

@@ -5,7 +5,7 @@ import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Pace;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +38,7 @@ public final class WatchCommand implements Callable<Integer> {
     private Output output = new Output();
 
     private final List<Change> changes = new ArrayList<>();
-    private @Nullable Map<String, Report.Known> before;
+    private @Nullable Map<String, InspectionReport.MemberInfo> before;
 
     /** The JSON document of one change; {@code before} is the earlier status, null for a new member. */
     private record Change(String at, String name, @Nullable String before, String status, String address, String why) {}
@@ -50,13 +50,14 @@ public final class WatchCommand implements Callable<Integer> {
     }
 
     private void look() throws IOException {
-        Report report = target.ask("", output);
-        Map<String, Report.Known> known = before;
-        Map<String, Report.Known> now = new LinkedHashMap<>();
-        for (Report.Known each : report.members()) now.put(each.name(), each);
+        InspectionReport report = target.ask("", output);
+        Map<String, InspectionReport.MemberInfo> known = before;
+        Map<String, InspectionReport.MemberInfo> now = new LinkedHashMap<>();
+        for (InspectionReport.MemberInfo each : report.members()) now.put(each.name(), each);
         before = now;
         if (known == null)
-            output.printLine(report.node() + " knows " + Numbers.count(report.known(), "member") + "; changes follow");
+            output.printLine(
+                    report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");
         else compare(known, now);
         if (output.isReported())
             output.writeReport(MembersCommand.page(report)
@@ -64,17 +65,17 @@ public final class WatchCommand implements Callable<Integer> {
                     .html());
     }
 
-    private void compare(Map<String, Report.Known> known, Map<String, Report.Known> now) {
-        for (Report.Known each : now.values()) {
-            Report.Known old = known.remove(each.name());
+    private void compare(Map<String, InspectionReport.MemberInfo> known, Map<String, InspectionReport.MemberInfo> now) {
+        for (InspectionReport.MemberInfo each : now.values()) {
+            InspectionReport.MemberInfo old = known.remove(each.name());
             if (old == null
                     || !old.status().equals(each.status())
                     || !old.address().equals(each.address())) show(old, each, each.status());
         }
-        for (Report.Known gone : known.values()) show(gone, gone, FORGOTTEN);
+        for (InspectionReport.MemberInfo gone : known.values()) show(gone, gone, FORGOTTEN);
     }
 
-    private void show(Report.@Nullable Known old, Report.Known member, String status) {
+    private void show(InspectionReport.@Nullable MemberInfo old, InspectionReport.MemberInfo member, String status) {
         String at = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
         String why = status.equals(FORGOTTEN) ? "" : String.join("", member.why());
         Change change = new Change(at, member.name(), old == null ? null : old.status(), status, member.address(), why);

@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -26,10 +26,10 @@ public final class WhyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Report report = target.ask(member, output);
+        InspectionReport report = target.ask(member, output);
         if (report.members().size() != 1)
             throw output.wrong(report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
-        Report.Known known = report.members().getFirst();
+        InspectionReport.MemberInfo known = report.members().getFirst();
         Page page =
                 new Page(known.name() + " at " + known.address() + " is " + known.status() + ", says " + report.node());
         known.why().forEach(page::text);

@@ -47,7 +47,7 @@ final class EventNames {
             case MemberChanged change ->
                 change.member().name() + " " + name(event) + ", incarnation "
                         + change.member().incarnation() + ": "
-                        + change.evidence().note();
+                        + change.evidence().reason();
             case Rumor rumor ->
                 "rumor " + rumor.id() + " of " + rumor.origin() + " from " + rumor.from() + " after " + rumor.hops()
                         + " hops, " + rumor.payload().length + " bytes";

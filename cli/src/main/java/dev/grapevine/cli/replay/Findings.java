@@ -17,7 +17,7 @@ final class Findings {
 
     void add(MembershipEvent event) {
         if (!(event instanceof MemberChanged(var kind, Member member, var before, Evidence evidence))) return;
-        if (kind == MembershipEvent.Kind.FORGOTTEN) members.remove(member.name());
+        if (kind == MembershipEvent.Kind.REAPED) members.remove(member.name());
         else members.put(member.name(), member);
         why.computeIfAbsent(member.name(), name -> new ArrayList<>()).add(evidence);
     }

@@ -67,7 +67,7 @@ final class NodeRun {
                 broke == null && (next = recording.next()) != null && next.nowNanos() <= untilNanos; ) {
             atNanos = next.nowNanos();
             kinds.merge(next.input().getClass().getSimpleName(), 1L, Long::sum);
-            String effects = next.outcome().effects().length + " effects";
+            String effects = next.result().effects().length + " effects";
             line(atNanos, recording.number(), "<- " + Replay.describe(next.input()) + "; " + effects);
             for (MembershipEvent event : recording.found()) {
                 findings.add(event);
@@ -165,7 +165,7 @@ final class NodeRun {
                 member.generation(),
                 member.incarnation(),
                 member.address().toString(),
-                why.isEmpty() ? "" : why.getLast().note());
+                why.isEmpty() ? "" : why.getLast().reason());
     }
 
     static double seconds(long nanos) {

@@ -59,7 +59,7 @@ final class Segments {
             number++;
             if (segment[at + FRAME] != DATAGRAM
                     || number < from
-                    || handled.outcome().effects().length == 0) continue;
+                    || handled.result().effects().length == 0) continue;
             segment[at + FRAME + 20] ^= 4; // kind, time and address stand before the packet
             mend(segment, at);
             Files.write(file, segment);

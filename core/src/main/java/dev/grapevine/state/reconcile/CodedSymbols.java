@@ -59,8 +59,8 @@ public final class CodedSymbols {
      * @param setSize number of ids in the set
      */
     CodedSymbols pass(Fields f, int first, int size, int setSize) {
-        f.need((ID_BYTES + 5L) * size);
-        CodedSymbols passed = f.reads() ? new CodedSymbols(first, size) : this;
+        f.require((ID_BYTES + 5L) * size);
+        CodedSymbols passed = f.isReading() ? new CodedSymbols(first, size) : this;
         for (int i = 0; i < size; i++) {
             passed.sums[i] = f.u48(passed.sums[i]);
             passed.checks[i] = f.i32(passed.checks[i]);

@@ -60,8 +60,8 @@ public sealed interface ReconcileMessage extends Encodable {
     }
 
     @Override
-    default ReconcileMessage pass(Fields f) {
-        ReconcileMessage message = f.kind(this, Examples.ALL);
+    default ReconcileMessage visitFields(Fields f) {
+        ReconcileMessage message = f.typeTag(this, Examples.ALL);
         int exchange = f.u8(message.exchange());
         return switch (message) {
             case Compare compare ->
@@ -83,8 +83,8 @@ public sealed interface ReconcileMessage extends Encodable {
                         f.varint(want.from(), 0, Reconciler.MAX_SYMBOLS),
                         f.varint(want.count(), 0, MAX_SYMBOLS));
             case Answer answer -> {
-                boolean differs = f.more(answer.verdict() != Verdict.SAME);
-                yield new Answer(exchange, differs ? f.one(answer.verdict(), Examples.VERDICTS) : Verdict.SAME);
+                boolean differs = f.hasMore(answer.verdict() != Verdict.SAME);
+                yield new Answer(exchange, differs ? f.enumValue(answer.verdict(), Examples.VERDICTS) : Verdict.SAME);
             }
             case Listing listing -> new Listing(exchange, f.ids(listing.ids(), MAX_IDS));
         };

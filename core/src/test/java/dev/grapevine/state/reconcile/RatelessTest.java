@@ -74,17 +74,17 @@ class RatelessTest {
         RatelessEncoder encoder = new RatelessEncoder(sets.ours());
         encoder.next(3);
         CodedSymbols symbols = encoder.next(20);
-        Fields out = Fields.growing();
+        Fields out = Fields.growingWriter();
         symbols.pass(out, 3, 20, 5000);
-        ByteBuffer bytes = ByteBuffer.wrap(out.done());
+        ByteBuffer bytes = ByteBuffer.wrap(out.toByteArray());
         assertThat(bytes.remaining()).isLessThan(20 * 15); // the counts take a byte or two each, although above 128
-        CodedSymbols read = symbols.pass(Fields.from(bytes.duplicate()), 3, 20, 5000);
+        CodedSymbols read = symbols.pass(Fields.reader(bytes.duplicate()), 3, 20, 5000);
         assertThat(read.sums).isEqualTo(symbols.sums);
         assertThat(read.checks).isEqualTo(symbols.checks);
         assertThat(read.counts).isEqualTo(symbols.counts);
         for (int cut = 0; cut < bytes.limit(); cut++) {
             ByteBuffer prefix = bytes.duplicate().position(0).limit(cut);
-            assertThatThrownBy(() -> symbols.pass(Fields.from(prefix), 3, 20, 5000))
+            assertThatThrownBy(() -> symbols.pass(Fields.reader(prefix), 3, 20, 5000))
                     .isInstanceOf(MalformedPacketException.class);
         }
     }

@@ -35,9 +35,9 @@ final class ReconcilerPair {
 
     /** Reads one message, which must fill the array. */
     static ReconcileMessage decode(byte[] bytes) {
-        Fields from = Fields.from(ByteBuffer.wrap(bytes));
-        ReconcileMessage message = new ReconcileMessage.Want(0, 0, 0).pass(from);
-        from.check(!from.more(false));
+        Fields from = Fields.reader(ByteBuffer.wrap(bytes));
+        ReconcileMessage message = new ReconcileMessage.Want(0, 0, 0).visitFields(from);
+        from.check(!from.hasMore(false));
         return message;
     }
 

@@ -94,7 +94,7 @@ public final class GrapevineMetrics implements MeterBinder {
     }
 
     private static double lagNanos(Grapevine node) {
-        return node.isClosed() ? Double.NaN : node.state().convergence().oldestUnseenNanos();
+        return node.isClosed() ? Double.NaN : node.state().convergence().lagNanos();
     }
 
     /** One reading of the node serves all meters of a scrape. */

@@ -58,8 +58,8 @@ public final class BitcoinMachine implements Machine {
                 if (peer != null) context.peers.close(peer, "it closed the link");
             }
             case Input.StreamClosed(long stream, CloseReason reason) -> context.peers.onClosed(stream, words(reason));
-            case Input.Commanded(long id, BitcoinCommand command) -> onCommand(id, command);
-            case Input.Commanded(long id, var other) ->
+            case Input.CommandReceived(long id, BitcoinCommand command) -> onCommand(id, command);
+            case Input.CommandReceived(long id, var other) ->
                 throw new IllegalArgumentException("not for this node: " + other);
             case Input.WallClock(long epochMillis) -> context.setClock(epochMillis);
             case Input.Tick() -> onTick();
@@ -210,18 +210,18 @@ public final class BitcoinMachine implements Machine {
             case BitcoinCommand.Newest(int most) -> answer(id, context.spreads.newest(most));
             case BitcoinCommand.Trace(Hash hash) -> {
                 Spread spread = context.spreads.find(hash);
-                if (spread == null) context.add(new Effect.Refuse(id, "nobody has mentioned " + hash + " lately"));
+                if (spread == null) context.add(new Effect.Reject(id, "nobody has mentioned " + hash + " lately"));
                 else answer(id, spread);
             }
         }
     }
 
     private void answer(long id, Object result) {
-        context.add(new Effect.Answer(id, result));
+        context.add(new Effect.Complete(id, result));
     }
 
     /** @param fault null if all is well */
     private void answer(long id, @Nullable String fault) {
-        context.add(fault == null ? new Effect.Answer(id, true) : new Effect.Refuse(id, fault));
+        context.add(fault == null ? new Effect.Complete(id, true) : new Effect.Reject(id, fault));
     }
 }

@@ -121,7 +121,7 @@ class SpreadTest {
 
         TopicSwarm topics = new TopicSwarm(NODES, 1);
         topics.run(5_000_000_000L);
-        topics.publish(0, Guarantee.REPAIRED, payment.bytes());
+        topics.publish(0, Guarantee.RELIABLE, payment.bytes());
         topics.run(5_000_000_000L);
         TopicSwarm.Measures measures = topics.measures();
         double topicCost = measures.sentPerDelivery() * payment.sizeBytes() + measures.controlBytesPerDelivery();

@@ -64,9 +64,9 @@ final class Talker implements Machine {
             }
             case Input.StreamEnded ended -> isOpen = false;
             case Input.StreamClosed closed -> isOpen = false;
-            case Input.Commanded(long id, Say say) -> {
+            case Input.CommandReceived(long id, Say say) -> {
                 if (isOpen) write(effects, say);
-                effects.add(new Effect.Answer(id, isOpen));
+                effects.add(new Effect.Complete(id, isOpen));
             }
             default -> {}
         }

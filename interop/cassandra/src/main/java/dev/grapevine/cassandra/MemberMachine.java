@@ -72,12 +72,12 @@ public final class MemberMachine implements Machine {
         table.begin(now, epochMillis());
         links.begin(now, out);
         links.handle(input);
-        if (input instanceof Input.Commanded(long id, Command command)) {
+        if (input instanceof Input.CommandReceived(long id, Command command)) {
             if (!(command instanceof CassandraCommand.Look))
                 throw new IllegalArgumentException(command + " is no command of this machine");
             List<Endpoint> all =
                     table.all().stream().map(each -> each.endpoint(now)).toList();
-            out.add(new Effect.Answer(id, new Picture(all, List.of(), true, links.refused())));
+            out.add(new Effect.Complete(id, new Picture(all, List.of(), true, links.refused())));
         }
         if (input instanceof Input.Paused(long lostNanos) && lostNanos > PAUSE_NANOS)
             doubtUntilNanos = now + PAUSE_NANOS;

@@ -92,8 +92,8 @@ public final class ObserverMachine implements Machine {
         if (links.pollTls())
             for (Peer each : peers.all())
                 if (each.question != null && each.question.isKnock()) each.failed(Trouble.ENCRYPTED, now);
-        if (input instanceof Input.Commanded(long id, Command command)) {
-            if (command instanceof CassandraCommand.Look) out.add(new Effect.Answer(id, picture()));
+        if (input instanceof Input.CommandReceived(long id, Command command)) {
+            if (command instanceof CassandraCommand.Look) out.add(new Effect.Complete(id, picture()));
             else if (command instanceof CassandraCommand.Leave) leaving = new Leaving(id, now + LEAVE_NANOS);
             else throw new IllegalArgumentException(command + " is no command of this machine");
         }
@@ -122,7 +122,7 @@ public final class ObserverMachine implements Machine {
     private void leave(Leaving command) {
         boolean waits = peers.all().stream().anyMatch(each -> each.question != null);
         if (waits && nowNanos < command.deadlineNanos || command.deadlineNanos == Long.MAX_VALUE) return;
-        effects.add(new Effect.Answer(command.id, true));
+        effects.add(new Effect.Complete(command.id, true));
         leaving = new Leaving(command.id, Long.MAX_VALUE);
     }
 

@@ -56,8 +56,8 @@ final class Scripted {
     }
 
     Picture look() {
-        for (Effect each : give(new Input.Commanded(1, new CassandraCommand.Look())))
-            if (each instanceof Effect.Answer(long id, Picture picture)) return picture;
+        for (Effect each : give(new Input.CommandReceived(1, new CassandraCommand.Look())))
+            if (each instanceof Effect.Complete(long id, Picture picture)) return picture;
         throw new AssertionError("no answer");
     }
 

@@ -71,8 +71,8 @@ public final class RedisMachine implements Machine {
                 if (link != null) context.links.close(link);
             }
             case Input.StreamClosed(long stream, CloseReason reason) -> context.links.onClosed(stream);
-            case Input.Commanded(long id, RedisCommand command) -> onCommand(id, command);
-            case Input.Commanded(long id, var other) ->
+            case Input.CommandReceived(long id, RedisCommand command) -> onCommand(id, command);
+            case Input.CommandReceived(long id, var other) ->
                 throw new IllegalArgumentException(other + " is no command of this machine");
             case Input.Paused(long lostNanos) -> context.detector.onPause(lostNanos / MILLI);
             case Input.Tick tick -> {}
@@ -138,7 +138,7 @@ public final class RedisMachine implements Machine {
                 else context.handover.begin(cluster.self.master);
             }
         }
-        context.add(refusal == null ? new Effect.Answer(id, answer) : new Effect.Refuse(id, refusal));
+        context.add(refusal == null ? new Effect.Complete(id, answer) : new Effect.Reject(id, refusal));
     }
 
     void publish(ByteBuffer channel, ByteBuffer message) {

@@ -23,10 +23,10 @@ class ClientsTest {
 
     private String ask(String... words) {
         Effects effects = new Effects();
-        observer.handle(new Input.Commanded(1, new RedisCommand.Client(List.of(words), false)), 0, effects);
+        observer.handle(new Input.CommandReceived(1, new RedisCommand.Client(List.of(words), false)), 0, effects);
         return effects.list().stream()
-                .filter(Effect.Answer.class::isInstance)
-                .map(each -> String.valueOf(((Effect.Answer) each).result()))
+                .filter(Effect.Complete.class::isInstance)
+                .map(each -> String.valueOf(((Effect.Complete) each).result()))
                 .findFirst()
                 .orElseThrow()
                 .replace("\r\n", "~");

@@ -214,7 +214,7 @@ class HostileTest {
         begin();
         // A member of the cluster, met in the usual way.
         Message ping = BusCodec.decode(ByteBuffer.wrap(Vectors.bytes("03-ping-master")));
-        give(new Input.Commanded(1, new RedisCommand.Meet(Address.loopback(31001))), 0);
+        give(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(31001))), 0);
         now += SECOND;
         give(new Input.Tick(), 0);
         give(new Input.StreamConnected(1), 1);

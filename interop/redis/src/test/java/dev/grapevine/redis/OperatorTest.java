@@ -109,7 +109,7 @@ class OperatorTest {
         assertThat(events(Kind.REPLACED)).extracting(Happened::node).containsExactly("127.0.0.1:7001");
 
         // An operator adds it again, and it takes the slots.
-        give(new Input.Commanded(1, new RedisCommand.Meet(Address.loopback(17_001))));
+        give(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(17_001))));
         pass(200);
         for (long stream = 2; observer.context().cluster.find(reset) == null; stream++) {
             give(new Input.StreamConnected(stream));

@@ -2,8 +2,8 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
@@ -169,12 +169,13 @@ final class Prober {
     private List<Observation> observations(Probe probe) {
         long took = context.now() - probe.sentNanos;
         List<Observation> all = new ArrayList<>();
-        all.add(new Observation(context.settings.name, Path.DATAGRAM, "", Outcome.TIMEOUT, probe.sentNanos, took));
-        Outcome outcome = probe.nacks == probe.helpers.size() ? Outcome.NACK : Outcome.TIMEOUT;
+        all.add(new Observation(context.settings.name, ProbeType.UDP, "", ProbeResult.TIMEOUT, probe.sentNanos, took));
+        ProbeResult outcome = probe.nacks == probe.helpers.size() ? ProbeResult.NACK : ProbeResult.TIMEOUT;
         for (String helper : probe.helpers)
-            all.add(new Observation(context.settings.name, Path.RELAY, helper, outcome, probe.sentNanos, took));
+            all.add(new Observation(context.settings.name, ProbeType.INDIRECT, helper, outcome, probe.sentNanos, took));
         if (probe.streamTried)
-            all.add(new Observation(context.settings.name, Path.STREAM, "", Outcome.TIMEOUT, probe.sentNanos, took));
+            all.add(new Observation(
+                    context.settings.name, ProbeType.TCP, "", ProbeResult.TIMEOUT, probe.sentNanos, took));
         return all;
     }
 

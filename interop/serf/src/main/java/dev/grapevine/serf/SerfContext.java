@@ -142,11 +142,11 @@ final class SerfContext {
     }
 
     void answer(long id, Object result) {
-        effects.add(new Effect.Answer(id, result));
+        effects.add(new Effect.Complete(id, result));
     }
 
     void refuse(long id, String reason) {
-        effects.add(new Effect.Refuse(id, reason));
+        effects.add(new Effect.Reject(id, reason));
     }
 
     /**

@@ -196,8 +196,8 @@ final class SerfDelegate {
     @Nullable
     Bytes ackPayload(Address asker) {
         if (!context.settings.coordinates) return null;
-        return ackCoordinates.isDue(asker, vivaldi.own())
-                ? Place.of(vivaldi.own()).payload()
+        return ackCoordinates.isDue(asker, vivaldi.coordinate())
+                ? Place.of(vivaldi.coordinate()).payload()
                 : null;
     }
 
@@ -206,12 +206,12 @@ final class SerfDelegate {
         Coordinate other = Place.read(payload);
         if (other == null || !vivaldi.update(node.name, other, rttNanos)) return;
         coordinates.put(node.name, other);
-        coordinates.put(context.settings.name, vivaldi.own());
+        coordinates.put(context.settings.name, vivaldi.coordinate());
     }
 
     @Nullable
     Coordinate coordinate(String node) {
-        return context.isSelf(node) && context.settings.coordinates ? vivaldi.own() : coordinates.get(node);
+        return context.isSelf(node) && context.settings.coordinates ? vivaldi.coordinate() : coordinates.get(node);
     }
 
     long coordinateResets() {
@@ -220,7 +220,7 @@ final class SerfDelegate {
 
     void forget(String node) {
         coordinates.remove(node);
-        vivaldi.forget(node);
+        vivaldi.remove(node);
     }
 
     boolean allows(String name, NodeAddress address, @Nullable Bytes meta) {

@@ -75,11 +75,11 @@ public final class SerfDialect {
     }
 
     private static Member at(Known one, NodeAddress address) {
-        return one.member.at(address.address(), one.member.incarnation());
+        return one.member.withAddress(address.address(), one.member.incarnation());
     }
 
     private static MembershipEvent duplicate(Member winner, Member loser, boolean selfLost, NodeAddress from) {
-        return new MembershipEvent.Duplicate(winner, loser, selfLost, from.address());
+        return new MembershipEvent.NameConflict(winner, loser, selfLost, from.address());
     }
 
     private void doubted(
@@ -91,7 +91,7 @@ public final class SerfDialect {
         Known one = known.get(node);
         if (one == null || one.member.status() != expected) return;
         Member before = one.member;
-        one.change(before.as(evidence.status(), evidence.incarnation()), evidence);
+        one.change(before.withStatus(evidence.status(), evidence.incarnation()), evidence);
         listener.accept(new MembershipEvent.MemberChanged(kind, one.member, before, evidence));
     }
 
@@ -113,7 +113,7 @@ public final class SerfDialect {
             case UPDATE -> MembershipEvent.Kind.UPDATED;
             case LEAVE -> MembershipEvent.Kind.LEFT;
             case FAILED -> MembershipEvent.Kind.FAILED;
-            case REAP -> MembershipEvent.Kind.FORGOTTEN;
+            case REAP -> MembershipEvent.Kind.REAPED;
         };
         if (change == SerfEvent.Change.REAP) known.remove(member.name());
         else known.computeIfAbsent(member.name(), name -> new Known(now)).change(now, evidence);

@@ -45,12 +45,12 @@ public final class SerfMachine implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         context.begin(nowNanos, effects);
         if (context.departure.isOver()) {
-            if (input instanceof Input.Commanded(long id, SerfCommand command) && !inspect(id, command))
+            if (input instanceof Input.CommandReceived(long id, SerfCommand command) && !inspect(id, command))
                 context.refuse(id, "this node has left or was stopped");
             return;
         }
         if (!started) start();
-        if (input instanceof Input.Commanded commanded) {
+        if (input instanceof Input.CommandReceived commanded) {
             if (!(commanded.command() instanceof SerfCommand command))
                 throw new IllegalArgumentException(commanded.command() + " is no command of this machine");
             onCommand(commanded.id(), command);

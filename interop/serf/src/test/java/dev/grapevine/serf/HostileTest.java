@@ -110,7 +110,7 @@ class HostileTest {
             }
             effects.clear();
         }
-        machine.handle(new Input.Commanded(1, new SerfCommand.Members()), now, effects);
+        machine.handle(new Input.CommandReceived(1, new SerfCommand.Members()), now, effects);
         assertThat(effects.list().toString()).contains("name=n1");
     }
 
@@ -121,7 +121,7 @@ class HostileTest {
         SerfMachine machine = new SerfMachine(TestCluster.settings("n1", TestCluster.address(1)), generator(3));
         Effects effects = new Effects();
         machine.handle(
-                new Input.Commanded(1, new SerfCommand.SendUserEvent("news", Bytes.of(news), false)), 0, effects);
+                new Input.CommandReceived(1, new SerfCommand.SendUserEvent("news", Bytes.of(news), false)), 0, effects);
         effects.clear();
         Bytes ping = Outbox.encoded(new Message.Ping(7, "n1", null, 0, ""));
         machine.handle(new Input.Datagram(STRANGER, ByteBuffer.wrap(ping.array())), 1, effects);

@@ -84,16 +84,16 @@ class RulesTest {
 
     private MemberStatus status(String name) {
         long id = ++commands;
-        give(new Input.Commanded(id, new SerfCommand.Members()));
+        give(new Input.CommandReceived(id, new SerfCommand.Members()));
         for (Effect effect : effects.list())
-            if (effect instanceof Effect.Answer(long of, List<?> members) && of == id)
+            if (effect instanceof Effect.Complete(long of, List<?> members) && of == id)
                 for (Object member : members)
                     if (((SerfMember) member).name().equals(name)) return ((SerfMember) member).status();
         return MemberStatus.NONE;
     }
 
     private List<Message> ask(SerfCommand command) {
-        return give(new Input.Commanded(++commands, command));
+        return give(new Input.CommandReceived(++commands, command));
     }
 
     /** Lets time pass, deadline by deadline; returns all messages that were sent. */
@@ -126,7 +126,7 @@ class RulesTest {
         PushPull answer = new PushPull(false, List.of(), Bytes.EMPTY);
         give(new Input.StreamBytes(opened, streams.seal(answer, false).buffer()));
         give(new Input.Tick());
-        assertThat(effects.list()).contains(new Effect.Answer(commands, new SerfCommand.Joined(1, List.of())));
+        assertThat(effects.list()).contains(new Effect.Complete(commands, new SerfCommand.Joined(1, List.of())));
     }
 
     @Test
@@ -440,7 +440,7 @@ class RulesTest {
     @CsvSource({"479, true", "480, false"})
     void userEventsHaveTheReferencesLimit(int bytes, boolean passes) {
         ask(new SerfCommand.SendUserEvent("abc", Bytes.of(new byte[bytes]), true));
-        boolean answered = effects.list().stream().anyMatch(Effect.Answer.class::isInstance);
+        boolean answered = effects.list().stream().anyMatch(Effect.Complete.class::isInstance);
         assertThat(answered).isEqualTo(passes);
         if (!passes)
             assertThat(effects.list().toString())
@@ -451,7 +451,7 @@ class RulesTest {
     void tagsThatAreTooLongAreRefused() {
         ask(new SerfCommand.SetTags(Map.of("k", "v".repeat(600))));
         assertThat(effects.list())
-                .contains(new Effect.Refuse(commands, "Encoded length of tags exceeds limit of 512 bytes"));
+                .contains(new Effect.Reject(commands, "Encoded length of tags exceeds limit of 512 bytes"));
     }
 
     @Test
@@ -492,7 +492,7 @@ class RulesTest {
     void aNodeOfProtocolThreeCannotAsk() {
         machine = machine(TestCluster.settings("n1", TestCluster.address(1)).protocol(3));
         ask(SerfCommand.Query.toAll("load", null));
-        assertThat(effects.list()).contains(new Effect.Refuse(commands, "Feature not supported"));
+        assertThat(effects.list()).contains(new Effect.Reject(commands, "Feature not supported"));
     }
 
     @Test
@@ -537,7 +537,7 @@ class RulesTest {
 
     private void ask0(PacketCodec sealed, SerfCommand command) {
         effects.clear();
-        machine.handle(new Input.Commanded(++commands, command), now, effects);
+        machine.handle(new Input.CommandReceived(++commands, command), now, effects);
         List<Message> sent = new ArrayList<>();
         for (Effect effect : effects.list())
             if (effect instanceof Effect.SendDatagram(Address to, var packet)) sealed.open(packet.duplicate(), sent);

@@ -124,7 +124,7 @@ final class TestCluster {
 
     long command(Member member, SerfCommand command) {
         long id = ++member.lastCommand;
-        give(member, new Input.Commanded(id, command));
+        give(member, new Input.CommandReceived(id, command));
         return id;
     }
 
@@ -243,8 +243,8 @@ final class TestCluster {
                 });
             }
             case Effect.Publish(Event event) -> from.events.add((SerfEvent) event);
-            case Effect.Answer(long id, Object result) -> from.answers.put(id, result);
-            case Effect.Refuse(long id, String reason) -> from.refusals.put(id, reason);
+            case Effect.Complete(long id, Object result) -> from.answers.put(id, result);
+            case Effect.Reject(long id, String reason) -> from.refusals.put(id, reason);
             case Effect.Resolve(String host, int port) ->
                 at(nowNanos + MILLI, () -> give(from, new Input.Resolved(host, port, List.of())));
         }

@@ -218,8 +218,8 @@ class VectorsTest {
             boolean taken = vivaldi.update(
                     step.get("Node").asString(), other, step.get("RttNs").asLong());
             assertThat(taken).isEqualTo(step.get("Error").asString().isEmpty());
-            assertThat(vivaldi.own()).isEqualTo(coordinate(step.get("Result")));
-            assertThat(vivaldi.own().distanceNanos(other))
+            assertThat(vivaldi.coordinate()).isEqualTo(coordinate(step.get("Result")));
+            assertThat(vivaldi.coordinate().distanceNanos(other))
                     .isEqualTo(step.get("DistNs").asLong());
         }
     }

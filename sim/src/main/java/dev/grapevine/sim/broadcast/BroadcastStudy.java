@@ -1,7 +1,7 @@
 package dev.grapevine.sim.broadcast;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.topic.Source;
+import dev.grapevine.topic.PublisherId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -170,14 +170,14 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
     private Way topics(String name, int publishers) {
         TopicSwarm swarm = swarm(nodes);
         for (int i = 0; i < 3 * publishers; i++) {
-            swarm.publish(i % publishers, Guarantee.REPAIRED, new byte[16]);
+            swarm.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
             swarm.run(200 * MS);
         }
         swarm.run(3 * SECOND);
         List<Reach> reaches = new ArrayList<>();
         for (int i = 0; i < messages; i++) {
             swarm.reset();
-            swarm.publish(i % publishers, Guarantee.REPAIRED, new byte[16]);
+            swarm.publish(i % publishers, Guarantee.RELIABLE, new byte[16]);
             swarm.run(SECOND);
             TopicSwarm.Measures measures = swarm.measures();
             reaches.add(new Reach(
@@ -209,13 +209,13 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
         double cycles = flood(views);
         TopicSwarm swarm = swarm(nodes);
         for (int i = 0; i < 5; i++) {
-            swarm.publish(0, Guarantee.REPAIRED, new byte[16]);
+            swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
             swarm.run(200 * MS);
         }
         List<Integer> gone = new ArrayList<>();
         for (int victim : victims) gone.add(victim);
         swarm.crash(gone);
-        swarm.publish(0, Guarantee.REPAIRED, new byte[16]);
+        swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
         swarm.run(2_500 * MS);
         double atOnce = received(swarm, 6);
         swarm.run(10 * SECOND);
@@ -274,7 +274,7 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
     }
 
     private static double received(TopicSwarm swarm, long sequence) {
-        Source source = swarm.sources().iterator().next();
+        PublisherId source = swarm.sources().iterator().next();
         int living = 0;
         int received = 0;
         for (int i = 1; i < swarm.size(); i++) {
@@ -291,18 +291,19 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
      */
     public double partition(int size) {
         TopicSwarm swarm = swarm(size);
-        swarm.publish(0, Guarantee.REPAIRED, new byte[16]);
+        swarm.publish(0, Guarantee.RELIABLE, new byte[16]);
         swarm.run(SECOND);
         swarm.partition(size / 2);
         for (int i = 0; i < 60; i++) {
-            swarm.publish(i % 2 == 0 ? 0 : size - 1, Guarantee.REPAIRED, new byte[16]);
+            swarm.publish(i % 2 == 0 ? 0 : size - 1, Guarantee.RELIABLE, new byte[16]);
             swarm.run(500 * MS);
         }
         swarm.partition(0);
         long healed = swarm.nowNanos();
         while (swarm.nowNanos() - healed < 60 * SECOND) {
             boolean whole = true;
-            for (Source source : swarm.sources()) whole &= swarm.broken(source).isEmpty();
+            for (PublisherId source : swarm.sources())
+                whole &= swarm.broken(source).isEmpty();
             if (whole) return (swarm.nowNanos() - healed) / 1e9;
             swarm.run(100 * MS);
         }
@@ -316,17 +317,18 @@ public record BroadcastStudy(int nodes, int messages, long seed) {
     public Storm storm(int size, int publishers, int perSecond, double seconds) {
         long began = System.nanoTime();
         TopicSwarm swarm = swarm(size);
-        for (int i = 0; i < publishers; i++) swarm.publish(i, Guarantee.ORDERED, new byte[16]);
+        for (int i = 0; i < publishers; i++) swarm.publish(i, Guarantee.FIFO, new byte[16]);
         swarm.run(SECOND);
         swarm.reset();
         long published = (long) (perSecond * seconds);
         for (long i = 0; i < published; i++) {
-            swarm.publish((int) (i % publishers), Guarantee.ORDERED, new byte[100]);
+            swarm.publish((int) (i % publishers), Guarantee.FIFO, new byte[100]);
             swarm.run(SECOND / perSecond);
         }
         swarm.run(5 * SECOND);
         int broken = 0;
-        for (Source source : swarm.sources()) broken += swarm.broken(source).size();
+        for (PublisherId source : swarm.sources())
+            broken += swarm.broken(source).size();
         TopicSwarm.Measures measures = swarm.measures();
         return new Storm(
                 size,

@@ -9,19 +9,19 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.protocol.Moment;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.sim.Quantile;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.RingNeighbors;
-import dev.grapevine.topic.Source;
 import dev.grapevine.topic.TopicAim;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.topic.TopicMessage;
+import dev.grapevine.topic.TopicProtocol;
 import dev.grapevine.topic.TopicSettings;
-import dev.grapevine.topic.Topics;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many {@link Topics} in virtual time. Links carry the encoded bytes, lose each message with the same probability,
+ * Runs many {@link TopicProtocol} in virtual time. Links carry the encoded bytes, lose each message with the same probability,
  * and take a hop's time and up to a tenth more. All nodes share one view, but a crash becomes known only after
  * {@link #DETECTION_NANOS}.
  */
@@ -127,11 +127,11 @@ public final class TopicSwarm {
         }
     }
 
-    private final class Node implements Moment {
+    private final class Node implements ProtocolContext {
         final int index;
         final Member self;
-        final Topics topics;
-        final Map<Source, List<Long>> deliveries = new LinkedHashMap<>();
+        final TopicProtocol topics;
+        final Map<PublisherId, List<Long>> deliveries = new LinkedHashMap<>();
         final long bornNanos = nowNanos;
         Set<Integer> links = Set.of();
         long wakeNanos = Long.MAX_VALUE;
@@ -143,7 +143,8 @@ public final class TopicSwarm {
             this.index = index;
             Address address = Address.ipv4(FIRST_ADDRESS + index, 7946);
             self = new Member("node-" + index, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
-            topics = new Topics(self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, KEPT_BYTES, DAY_NANOS, aim, true));
+            topics = new TopicProtocol(
+                    self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, KEPT_BYTES, DAY_NANOS, aim, true));
         }
 
         @Override
@@ -172,23 +173,23 @@ public final class TopicSwarm {
         }
 
         @Override
-        public List<Address> sample(int count) {
+        public List<Address> samplePeers(int count) {
             Node other = known.get(random.nextInt(known.size()));
             return other == this || other.down || !reaches(index, other.index) ? List.of() : List.of(other.address());
         }
 
         @Override
-        public Roster roster() {
-            return Roster.EMPTY; // the swarm sets the links
+        public MemberSnapshot snapshot() {
+            return MemberSnapshot.EMPTY; // the swarm sets the links
         }
 
         @Override
-        public Roster rosterNow() {
-            return Roster.EMPTY;
+        public MemberSnapshot freshSnapshot() {
+            return MemberSnapshot.EMPTY;
         }
 
         @Override
-        public int datagramBytes() {
+        public int maxDatagramBytes() {
             return DATAGRAM_BYTES;
         }
 
@@ -201,7 +202,7 @@ public final class TopicSwarm {
     private final List<Node> nodes = new ArrayList<>();
     private final Map<String, Member> byName = new HashMap<>();
     private final PriorityQueue<Entry> agenda = new PriorityQueue<>();
-    private final Map<Source, List<Long>> published = new LinkedHashMap<>(); // times, by sequence - 1
+    private final Map<PublisherId, List<Long>> published = new LinkedHashMap<>(); // times, by sequence - 1
     private final Map<Integer, TopicEvent.Aimed> aimed = new LinkedHashMap<>();
     private final TopicAim aim;
     private Measures measures = new Measures();
@@ -252,11 +253,11 @@ public final class TopicSwarm {
     }
 
     private void linked(Node node, int to, Status status) {
-        Member member = nodes.get(to).self.as(status, 0);
+        Member member = nodes.get(to).self.withStatus(status, 0);
         Kind kind = status == Status.ALIVE ? Kind.JOINED : Kind.FAILED;
         Evidence evidence =
                 new Evidence(nowNanos, status, 0, member.name(), List.of(), List.of(), 0, null, 0, "links changed");
-        give(node, new Input.Changed<>(new MemberChanged(kind, member, null, evidence)));
+        give(node, new Input.MembershipChanged<>(new MemberChanged(kind, member, null, evidence)));
     }
 
     // ---- actions of a test
@@ -304,7 +305,7 @@ public final class TopicSwarm {
 
     public void publish(int node, String topic, Guarantee guarantee, byte[] bytes) {
         TopicCommand command = new TopicCommand.Publish(topic, guarantee, RETENTION_MILLIS, bytes);
-        give(nodes.get(node), new Input.Commanded<>(0, command));
+        give(nodes.get(node), new Input.CommandReceived<>(0, command));
     }
 
     public Measures measures() {
@@ -319,7 +320,7 @@ public final class TopicSwarm {
         return nowNanos;
     }
 
-    public Topics topics(int node) {
+    public TopicProtocol topics(int node) {
         return nodes.get(node).topics;
     }
 
@@ -350,11 +351,11 @@ public final class TopicSwarm {
     }
 
     /** The messages of a source that a node delivered, in the order of delivery. */
-    public List<Long> deliveries(int node, Source source) {
+    public List<Long> deliveries(int node, PublisherId source) {
         return nodes.get(node).deliveries.getOrDefault(source, List.of());
     }
 
-    public Set<Source> sources() {
+    public Set<PublisherId> sources() {
         return published.keySet();
     }
 
@@ -382,9 +383,9 @@ public final class TopicSwarm {
     private void compareDigests() {
         for (Node node : nodes) {
             if (node.down || random.nextBoolean()) continue;
-            for (Address peer : node.sample(1))
+            for (Address peer : node.samplePeers(1))
                 if (node.topics.digest(nowNanos)
-                        != nodes.get(index(peer)).topics.digest(nowNanos)) give(node, new Input.Differs<>(peer));
+                        != nodes.get(index(peer)).topics.digest(nowNanos)) give(node, new Input.DigestMismatch<>(peer));
         }
     }
 
@@ -442,23 +443,24 @@ public final class TopicSwarm {
             case Effect.Publish<TopicMessage>(Event event) -> {
                 switch ((TopicEvent) event) {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
-                    case TopicEvent.Lost(Source source, long first, long last) -> lost += last - first + 1;
+                    case TopicEvent.Lost(PublisherId source, long first, long last) -> lost += last - first + 1;
                     case TopicEvent.Missed longAway -> {}
                     case TopicEvent.Aimed report -> aimed.put(node.index, report);
                 }
             }
-            case Effect.SendToAll<TopicMessage> never -> throw new IllegalStateException("topics have their own trees");
-            case Effect.Renew<TopicMessage> never -> throw new IllegalStateException("topics need no new generation");
-            case Effect.Answer<TopicMessage> answer -> accepted++;
-            case Effect.Refuse<TopicMessage> refusal -> refused++;
+            case Effect.Broadcast<TopicMessage> never -> throw new IllegalStateException("topics have their own trees");
+            case Effect.NewGeneration<TopicMessage> never ->
+                throw new IllegalStateException("topics need no new generation");
+            case Effect.Complete<TopicMessage> answer -> accepted++;
+            case Effect.Reject<TopicMessage> refusal -> refused++;
         }
     }
 
     private void delivered(Node node, TopicEvent.Delivered delivered) {
         node.deliveries
-                .computeIfAbsent(delivered.source(), key -> new ArrayList<>())
+                .computeIfAbsent(delivered.publisher(), key -> new ArrayList<>())
                 .add(delivered.sequence());
-        List<Long> times = published.computeIfAbsent(delivered.source(), key -> new ArrayList<>());
+        List<Long> times = published.computeIfAbsent(delivered.publisher(), key -> new ArrayList<>());
         if (delivered.hops() == 0) {
             times.add(nowNanos);
             return;
@@ -493,7 +495,7 @@ public final class TopicSwarm {
      * Checks the guarantee of {@code source} on every node that is up: no duplicates, the order, and, unless it is
      * best-effort, that nothing is missing since the node started. Returns what is broken, empty if nothing is.
      */
-    public List<String> broken(Source source) {
+    public List<String> broken(PublisherId source) {
         List<String> broken = new ArrayList<>();
         List<Long> times = published.getOrDefault(source, List.of());
         for (int i = 0; i < nodes.size(); i++) {
@@ -501,7 +503,7 @@ public final class TopicSwarm {
             List<Long> deliveries = deliveries(i, source);
             Set<Long> distinct = new LinkedHashSet<>(deliveries);
             if (distinct.size() < deliveries.size()) broken.add(node.self.name() + " heard a message twice");
-            if (source.guarantee() == Guarantee.ORDERED)
+            if (source.guarantee() == Guarantee.FIFO)
                 for (int j = 1; j < deliveries.size(); j++)
                     if (deliveries.get(j) <= deliveries.get(j - 1))
                         broken.add(

@@ -248,13 +248,13 @@ public final class ClusterReplay {
             changes.add(new Change(i, self, Status.ALIVE, at(i, 0), "it started"));
             for (NodeLog.Published published : logs.get(i).published)
                 if (published.event() instanceof MemberChanged change) {
-                    boolean gone = change.kind() == Kind.FORGOTTEN;
+                    boolean gone = change.kind() == Kind.REAPED;
                     changes.add(new Change(
                             i,
                             change.member().name(),
                             gone ? null : change.member().status(),
                             at(i, published.atNanos()),
-                            change.evidence().note()));
+                            change.evidence().reason()));
                 }
         }
         changes.sort(Comparator.comparingLong(Change::atNanos));

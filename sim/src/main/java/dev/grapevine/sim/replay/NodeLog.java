@@ -68,7 +68,7 @@ final class NodeLog {
             if (input instanceof Input.Datagram(Address from, ByteBuffer packet))
                 received.add(new Datagram(ContentHash.of(packet), from, now, packet.remaining()));
             if (input instanceof Input.Paused(long lostNanos)) pauses.add(new long[] {now - lostNanos, lostNanos});
-            left |= input instanceof Input.Commanded(long id, Command command)
+            left |= input instanceof Input.CommandReceived(long id, Command command)
                     && command instanceof MemberCommand.Leave;
             for (Effect effect : replay.effects()) {
                 bytesSent += Traffic.sentBytes(effect);
@@ -116,7 +116,7 @@ final class NodeLog {
                 new Member(name(), settings.generation(), 0, Status.ALIVE, settings.address(), Tags.NONE, 1, 1));
         for (Published each : published)
             if (each.atNanos <= atNanos && each.event instanceof MemberChanged change) {
-                if (change.kind() == MembershipEvent.Kind.FORGOTTEN)
+                if (change.kind() == MembershipEvent.Kind.REAPED)
                     members.remove(change.member().name());
                 else members.put(change.member().name(), change.member());
             }

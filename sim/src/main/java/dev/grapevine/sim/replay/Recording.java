@@ -158,7 +158,7 @@ public final class Recording {
 
     /** The member changes that the machine published at the last input of {@link #next}, with their evidence. */
     public List<MembershipEvent> found() {
-        return decoder == null ? List.of() : decoder.found();
+        return decoder == null ? List.of() : decoder.membershipEvents();
     }
 
     /** The number of the last input of {@link #next}, from 0 at the start of the node. */

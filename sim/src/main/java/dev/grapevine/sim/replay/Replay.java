@@ -8,7 +8,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.recording.EffectHash;
 import dev.grapevine.recording.Entry;
-import dev.grapevine.recording.Outcome;
+import dev.grapevine.recording.InputResult;
 import dev.grapevine.recording.Unrecordable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -102,7 +102,7 @@ public final class Replay {
         effects.clear();
         Entry.Handled now = next;
         if (now == null || state != State.RUNNING) return null;
-        if (now.input() instanceof Input.Commanded(long id, Command command)
+        if (now.input() instanceof Input.CommandReceived(long id, Command command)
                 && command instanceof Unrecordable(String type, String why)) {
             stop("input " + inputs + " was a command that has no form as bytes, " + type + ": " + why);
             return null;
@@ -156,7 +156,7 @@ public final class Replay {
     }
 
     private void compare(Entry.Handled now, @Nullable RuntimeException thrown) {
-        Outcome then = now.outcome();
+        InputResult then = now.result();
         String what = differs(then, thrown);
         if (what == null && then.nextDeadlineNanos() != machine.nextDeadlineNanos())
             what = "the next deadline is " + seconds(machine.nextDeadlineNanos()) + ", recorded was "
@@ -166,7 +166,7 @@ public final class Replay {
         difference = new Difference(inputs, now.nowNanos(), recording.place(), describe(now.input()), what);
     }
 
-    private @Nullable String differs(Outcome then, @Nullable RuntimeException thrown) {
+    private @Nullable String differs(InputResult then, @Nullable RuntimeException thrown) {
         if (thrown != null || then.thrown() != null) {
             String now = thrown == null ? null : thrown.getClass().getName();
             if (now != null && now.equals(then.thrown())) return null;
@@ -198,7 +198,7 @@ public final class Replay {
             case Input.StreamDrained(long stream) -> "stream " + stream + " has drained";
             case Input.StreamEnded(long stream) -> "the end of stream " + stream;
             case Input.StreamClosed(long stream, var reason) -> "stream " + stream + " closed, " + reason;
-            case Input.Commanded(long id, var command) ->
+            case Input.CommandReceived(long id, var command) ->
                 "command " + command.getClass().getSimpleName();
             case Input.WallClock(long epochMillis) -> "wall clock " + epochMillis;
             case Input.Resolved(String host, int port, var addresses) -> host + " resolved to " + addresses;
@@ -216,8 +216,8 @@ public final class Replay {
             case Effect.EndStream(long stream) -> "end stream " + stream;
             case Effect.CloseStream(long stream) -> "close stream " + stream;
             case Effect.Publish(var event) -> "publish " + event.getClass().getSimpleName();
-            case Effect.Answer(long id, var result) -> "answer command " + id;
-            case Effect.Refuse(long id, String reason) -> "refuse command " + id + ": " + reason;
+            case Effect.Complete(long id, var result) -> "answer command " + id;
+            case Effect.Reject(long id, String reason) -> "refuse command " + id + ": " + reason;
             case Effect.Resolve(String host, int port) -> "look up " + host;
         };
     }

@@ -163,7 +163,7 @@ public final class Chronicle implements Observer {
     }
 
     private int sender(Evidence evidence) {
-        Address from = evidence.toldBy();
+        Address from = evidence.receivedFrom();
         return from == null ? -1 : hostAt.getOrDefault(from, -1);
     }
 }

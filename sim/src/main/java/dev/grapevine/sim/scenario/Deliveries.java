@@ -5,7 +5,7 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.topic.Source;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -29,8 +29,8 @@ final class Deliveries implements Observer {
     private static final class Life {
         final Host host;
         final long beginNanos;
-        final Map<Source, BitSet> got = new HashMap<>(); // looked up, never iterated
-        final Map<Source, BitSet> lost = new HashMap<>(); // looked up, never iterated
+        final Map<PublisherId, BitSet> got = new HashMap<>(); // looked up, never iterated
+        final Map<PublisherId, BitSet> lost = new HashMap<>(); // looked up, never iterated
         final List<Calm> calm = new ArrayList<>(0);
         long missedNanos; // when it last learned that it may have missed older messages
         long joinedNanos = Long.MAX_VALUE; // when it first met another member; earlier messages do not concern it
@@ -58,7 +58,7 @@ final class Deliveries implements Observer {
     private final BiConsumer<String, String> breach;
     private final List<Life> lives = new ArrayList<>();
     private final Map<Integer, Life> living = new TreeMap<>();
-    private final Map<Source, Published> published = new LinkedHashMap<>();
+    private final Map<PublisherId, Published> published = new LinkedHashMap<>();
 
     Deliveries(Simulation sim, Nodes nodes, int retentionMillis, BiConsumer<String, String> breach) {
         this.sim = sim;
@@ -91,7 +91,7 @@ final class Deliveries implements Observer {
         if (life == null || nodes.isClone(host)) return;
         if (event instanceof TopicEvent.Delivered message) {
             if (message.sequence() > MOST) return;
-            Source source = message.source();
+            PublisherId source = message.publisher();
             if (message.hops() == 0) {
                 List<Long> times =
                         published.computeIfAbsent(source, none -> new Published(life, new ArrayList<>())).atNanos;
@@ -104,7 +104,7 @@ final class Deliveries implements Observer {
                         "%s got %d of %s again, from %s after %d hops"
                                 .formatted(host, message.sequence(), source, message.from(), message.hops()));
             got.set((int) message.sequence());
-        } else if (event instanceof TopicEvent.Lost(Source source, long first, long last)) {
+        } else if (event instanceof TopicEvent.Lost(PublisherId source, long first, long last)) {
             if (first > MOST) return;
             life.lost.computeIfAbsent(source, none -> new BitSet()).set((int) first, (int) Math.min(last, MOST) + 1);
         } else if (event instanceof TopicEvent.Missed) {
@@ -145,7 +145,7 @@ final class Deliveries implements Observer {
                 && at + retentionNanos + PATIENCE_NANOS < Math.min(life.endNanos, sim.nowNanos());
     }
 
-    private void missing(Life life, Source source, int sequence, long at) {
+    private void missing(Life life, PublisherId source, int sequence, long at) {
         BitSet got = life.got.getOrDefault(source, new BitSet());
         BitSet lost = life.lost.getOrDefault(source, new BitSet());
         if (got.get(sequence) || lost.get(sequence) || at < life.missedNanos) return;

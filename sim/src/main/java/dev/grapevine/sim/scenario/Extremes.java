@@ -21,7 +21,7 @@ final class Extremes implements UnaryOperator<byte[]> {
     @Override
     public byte[] apply(byte[] packet) {
         ByteBuffer whole = ByteBuffer.wrap(packet);
-        if (envelope.isIntroduced(whole)) return packet;
+        if (envelope.hasHandshake(whole)) return packet;
         byte[] body;
         try {
             ByteBuffer read = envelope.body(whole);
@@ -31,9 +31,9 @@ final class Extremes implements UnaryOperator<byte[]> {
             return packet;
         }
         byte[] changed = change(body);
-        ByteBuffer again = ByteBuffer.allocate(Envelope.CLEAR_BYTES + changed.length);
-        envelope.open(again);
-        envelope.close(again.put(changed), 0);
+        ByteBuffer again = ByteBuffer.allocate(Envelope.PLAINTEXT_OVERHEAD_BYTES + changed.length);
+        envelope.beginPacket(again);
+        envelope.finishPacket(again.put(changed), 0);
         return again.array();
     }
 

@@ -2,7 +2,7 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.rumor.Gossip;
+import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.sim.Cut;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Draws;
@@ -119,9 +119,9 @@ final class Faults {
                 int size = random.nextInt(50) == 0 ? random.nextInt(50_000) : 8 + random.nextInt(200);
                 byte[] bytes =
                         ByteBuffer.allocate(8 + size).putLong(++published).array();
-                if (random.nextInt(4) == 0 && size < 1_000) sim.command(host, new Gossip(bytes));
+                if (random.nextInt(4) == 0 && size < 1_000) sim.command(host, new PublishRumor(bytes));
                 else {
-                    Guarantee guarantee = random.nextBoolean() ? Guarantee.REPAIRED : Guarantee.ORDERED;
+                    Guarantee guarantee = random.nextBoolean() ? Guarantee.RELIABLE : Guarantee.FIFO;
                     sim.command(
                             host,
                             new TopicCommand.Publish(
@@ -220,7 +220,7 @@ final class Faults {
             case "leave" -> sim.command(host, new MemberCommand.Leave());
             case "gossip" -> {
                 byte[] payload = ("rumor of " + host.index()).getBytes(StandardCharsets.UTF_8);
-                sim.command(host, new Gossip(payload));
+                sim.command(host, new PublishRumor(payload));
             }
             default -> throw new IllegalStateException(fault.kind());
         }

@@ -38,15 +38,15 @@ final class Foreign implements Machine {
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
         Input theirs = input;
-        if (input instanceof Input.Commanded(long id, Command command) && command instanceof MemberCommand ours) {
+        if (input instanceof Input.CommandReceived(long id, Command command) && command instanceof MemberCommand ours) {
             Command translated = protocol.command(ours);
             if (translated == null) {
-                effects.add(new Effect.Refuse(
+                effects.add(new Effect.Reject(
                         id, protocol.name() + " has no " + command.getClass().getSimpleName()));
                 return;
             }
             leaving |= ours instanceof MemberCommand.Leave;
-            theirs = new Input.Commanded(id, translated);
+            theirs = new Input.CommandReceived(id, translated);
         }
         machine.handle(theirs, nowNanos, effects);
         for (Effect effect : effects.list())
@@ -65,7 +65,7 @@ final class Foreign implements Machine {
 
     private void changed(MemberChanged change) {
         Member now = change.member();
-        boolean forgotten = change.kind() == MembershipEvent.Kind.FORGOTTEN;
+        boolean forgotten = change.kind() == MembershipEvent.Kind.REAPED;
         Member before = forgotten ? members.remove(now.name()) : members.put(now.name(), now);
         count(before, -1);
         if (!forgotten) count(now, 1);

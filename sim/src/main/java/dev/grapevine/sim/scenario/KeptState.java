@@ -3,7 +3,7 @@ package dev.grapevine.sim.scenario;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -14,8 +14,8 @@ final class KeptState {
 
     private KeptState() {}
 
-    static void keep(StateEvent.Keep kept, Disk disk) {
-        for (Stored each : kept.items()) {
+    static void keep(StateEvent.Persist kept, Disk disk) {
+        for (StorageRecord each : kept.items()) {
             String name = ITEM + HexFormat.of().formatHex(each.key());
             if (each.value() == null) disk.delete(name);
             else disk.write(name, each);
@@ -24,8 +24,8 @@ final class KeptState {
 
     /** The first input of a restarted node. */
     static StateCommand.Restore restore(Disk disk) {
-        List<Stored> items = new ArrayList<>();
-        for (Object file : disk.files().values()) if (file instanceof Stored item) items.add(item);
+        List<StorageRecord> items = new ArrayList<>();
+        for (Object file : disk.files().values()) if (file instanceof StorageRecord item) items.add(item);
         return new StateCommand.Restore(items, true, false);
     }
 }

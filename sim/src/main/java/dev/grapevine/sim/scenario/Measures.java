@@ -257,7 +257,7 @@ final class Measures implements Observer {
             if (kind == Kind.FAILED) heldFailed.put(pair, atNanos);
             else heldFailed.remove(pair);
         }
-        if (kind == Kind.FORGOTTEN) return;
+        if (kind == Kind.REAPED) return;
         Member known = newest.put(host.index(), host.boots(), index, member);
         boolean back = known != null
                 && (member.generation() < known.generation()

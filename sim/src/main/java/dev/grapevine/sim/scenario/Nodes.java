@@ -14,7 +14,7 @@ import dev.grapevine.sim.Start;
 import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
 import dev.grapevine.wire.KeyRing;
@@ -30,7 +30,7 @@ final class Nodes implements MachineFactory {
 
     private final MembershipSettings settings;
     private final RumorSettings rumors;
-    private final PartSettings parts;
+    private final ProtocolSettings parts;
     private final int clusters;
     private final @Nullable Protocol protocol;
     private final @Nullable KeyRing keys;
@@ -41,7 +41,7 @@ final class Nodes implements MachineFactory {
     Nodes(
             MembershipSettings settings,
             RumorSettings rumors,
-            PartSettings parts,
+            ProtocolSettings parts,
             int clusters,
             @Nullable Protocol protocol,
             boolean sealed) {
@@ -70,15 +70,15 @@ final class Nodes implements MachineFactory {
                 start.random().nextLong(),
                 settings,
                 rumors,
-                remembered instanceof NodeEvent.Remember(List<Address> addresses) ? addresses : List.of(),
+                remembered instanceof NodeEvent.KnownPeersChanged(List<Address> addresses) ? addresses : List.of(),
                 parts);
         return new NodeMachine(node, start.random(), this::intern);
     }
 
     @Override
     public void published(Event event, Disk disk) {
-        if (event instanceof NodeEvent.Remember) disk.write(REMEMBERED, event);
-        if (event instanceof StateEvent.Keep kept) KeptState.keep(kept, disk);
+        if (event instanceof NodeEvent.KnownPeersChanged) disk.write(REMEMBERED, event);
+        if (event instanceof StateEvent.Persist kept) KeptState.keep(kept, disk);
     }
 
     /** The cluster of a host. The clusters alternate, so that neighbours are strangers. */

@@ -2,7 +2,7 @@ package dev.grapevine.sim.scenario;
 
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.Message;
-import dev.grapevine.wire.Introduction;
+import dev.grapevine.wire.Handshake;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.Locale;
@@ -17,7 +17,7 @@ final class PacketText {
         StringJoiner names = new StringJoiner(", ");
         try {
             boolean clear = node.peek(packet, message -> {
-                if (!(message instanceof Introduction introduction)) names.add(name(message));
+                if (!(message instanceof Handshake introduction)) names.add(name(message));
                 else if (introduction.cookie() != 0) names.add("address check");
             });
             if (!clear) return "a sealed packet";
@@ -41,7 +41,7 @@ final class PacketText {
                     case Message.Ack ack -> " #" + ack.sequence();
                     case Message.PingRequest request -> " #" + request.sequence();
                     case Message.Nack nack -> " #" + nack.sequence();
-                    case Message.Known known -> " " + known.member().name();
+                    case Message.MemberRecord known -> " " + known.member().name();
                     case Message.Update update -> " " + update.name();
                     default -> "";
                 };

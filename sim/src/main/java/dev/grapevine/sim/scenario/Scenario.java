@@ -11,7 +11,7 @@ import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -78,7 +78,7 @@ public final class Scenario {
 
     final MembershipSettings settings;
     final RumorSettings rumors;
-    final PartSettings parts;
+    final ProtocolSettings parts;
     /** Share of the writes whose author waits until all nodes have them. */
     final double awaits;
 
@@ -198,7 +198,7 @@ public final class Scenario {
 
     /** Time between two gossip rounds of a node, nanoseconds. */
     public long gossipNanos() {
-        return settings.gossipNanos();
+        return settings.gossipIntervalNanos();
     }
 
     /** Receivers of each such round. */

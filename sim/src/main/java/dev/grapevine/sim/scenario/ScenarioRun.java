@@ -251,7 +251,7 @@ public final class ScenarioRun {
      * cluster that have not left, as an operator would list them.
      */
     void join(Host host) {
-        if (scenario.parts.keepsState() && host.boots() > 1) sim.command(host, KeptState.restore(sim.backup(host)));
+        if (scenario.parts.persistState() && host.boots() > 1) sim.command(host, KeptState.restore(sim.backup(host)));
         if (scenario.named) {
             sim.command(host, new MemberCommand.Join(List.of(NAME)));
             return;

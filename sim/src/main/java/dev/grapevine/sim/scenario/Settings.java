@@ -1,9 +1,9 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
@@ -45,20 +45,24 @@ final class Settings {
     static RumorSettings rumors(Section section, MembershipSettings membership) {
         String exchange = section.choice("exchange", List.of("push", "pull", "push-pull"), "push-pull");
         RumorSettings rumors = new RumorSettings(
-                section.nanos("period", membership.gossipNanos()),
+                section.nanos("period", membership.gossipIntervalNanos()),
                 section.whole("fanout", 1, 1, 32),
-                Exchange.valueOf(exchange.replace('-', '_').toUpperCase(Locale.ROOT)),
+                GossipMode.valueOf(exchange.replace('-', '_').toUpperCase(Locale.ROOT)),
                 section.flag("always"));
         section.finish();
         return rumors;
     }
 
-    static PartSettings parts(Section section) {
-        PartSettings usual = PartSettings.DEFAULT;
+    static ProtocolSettings parts(Section section) {
+        ProtocolSettings usual = ProtocolSettings.DEFAULT;
         double bytes = section.number("bytes-per-second", usual.stateBytesPerSecond(), 1024, 1e12);
         boolean kept = section.flag("kept");
-        return new PartSettings(
-                usual.maxKeptBytes(), (long) bytes, section.nanos("day", usual.dayNanos()), usual.topics(), kept);
+        return new ProtocolSettings(
+                usual.topicBufferBytes(),
+                (long) bytes,
+                section.nanos("day", usual.historyNanos()),
+                usual.topics(),
+                kept);
     }
 
     private static Object value(Section section, String key, Object byDefault) {

@@ -1,12 +1,12 @@
 package dev.grapevine.sim.scenario;
 
 import dev.grapevine.state.Entry;
+import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.Origin;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateEvent.Changed;
 import dev.grapevine.state.StateKey;
 import dev.grapevine.state.StateStore;
-import dev.grapevine.state.Update;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,7 +38,7 @@ final class StateHistory {
     }
 
     /** Adds an update that a node made, with the changes that it caused there. */
-    void made(Update update, List<Changed> changes, long nowNanos) {
+    void made(LocalWrite update, List<Changed> changes, long nowNanos) {
         Dot dot = new Dot(update.origin(), update.version());
         madeAt.put(dot, nowNanos);
         boolean shown = false;
@@ -57,7 +57,7 @@ final class StateHistory {
 
     /** Whether a forged packet has told the store that it has updates which were never made. */
     private boolean isMisled(StateStore store, Origin origin) {
-        return isForged.getAsBoolean() && !madeAt.containsKey(new Dot(origin, store.seen(origin)));
+        return isForged.getAsBoolean() && !madeAt.containsKey(new Dot(origin, store.visibleVersion(origin)));
     }
 
     /** When an update was made; 0 if unknown. */
@@ -81,7 +81,7 @@ final class StateHistory {
     String returned(StateStore store, StateKey key, Entry entry) {
         for (Sibling value : entry.siblings())
             for (Dot by : replacedBy.getOrDefault(Dot.of(value), List.of()))
-                if (store.seen(by.origin) >= by.version && !isMisled(store, by.origin))
+                if (store.visibleVersion(by.origin) >= by.version && !isMisled(store, by.origin))
                     return key + " shows " + Dot.of(value) + " again, which " + by + " replaced";
         return null;
     }
@@ -89,7 +89,7 @@ final class StateHistory {
     /**
      * Whether a store has the update: it shows the value or a later one, or no longer shows what the update removed.
      */
-    boolean has(StateStore store, Update update) {
+    boolean has(StateStore store, LocalWrite update) {
         return has(store.get(update.key()), new Dot(update.origin(), update.version()), new HashSet<>());
     }
 

@@ -9,15 +9,15 @@ import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Reply;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.state.LocalWrite;
 import dev.grapevine.state.Origin;
-import dev.grapevine.state.SeenBy;
+import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.Sibling;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateEvent.Changed;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StateStore;
-import dev.grapevine.state.Update;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * value comes back, and no wait ends while a member of the waiting node's view lacks the update.
  */
 final class StateMeasures implements Observer {
-    private record Wait(Update update, Reply reply, long sinceNanos) {}
+    private record Wait(LocalWrite update, Reply reply, long sinceNanos) {}
 
     private final Simulation sim;
     private final BiConsumer<String, String> breach;
@@ -45,10 +45,10 @@ final class StateMeasures implements Observer {
     private final Spread bytesPerSecond = new Spread();
     private final Spread awaited = new Spread();
     private final List<Changed> changes = new ArrayList<>(); // of the current input
-    private final List<Update> updates = new ArrayList<>(); // likewise
+    private final List<LocalWrite> updates = new ArrayList<>(); // likewise
     private final Map<Host, List<Wait>> waits = new HashMap<>(); // looked up, never iterated
     private final Map<Integer, Long> bytesBefore = new HashMap<>(); // looked up, never iterated
-    private BiConsumer<Host, Update> written = (host, update) -> {};
+    private BiConsumer<Host, LocalWrite> written = (host, update) -> {};
     private long made;
     private long lost;
     private boolean renewed; // the node took a new generation
@@ -66,28 +66,29 @@ final class StateMeasures implements Observer {
     }
 
     /** Sets the listener for each update that a host made. */
-    void onWritten(BiConsumer<Host, Update> listener) {
+    void onWritten(BiConsumer<Host, LocalWrite> listener) {
         written = listener;
     }
 
     /** A host waits until all nodes have its update. */
-    void awaits(Host host, Update update, Reply reply) {
+    void awaits(Host host, LocalWrite update, Reply reply) {
         waits.computeIfAbsent(host, none -> new ArrayList<>()).add(new Wait(update, reply, sim.nowNanos()));
     }
 
     @Override
     public void handling(long atNanos, Host host, Input input) {
-        restoring = input instanceof Input.Commanded commanded && commanded.command() instanceof StateCommand.Restore;
+        restoring =
+                input instanceof Input.CommandReceived commanded && commanded.command() instanceof StateCommand.Restore;
     }
 
     @Override
     public void performing(long atNanos, Host host, Effect effect) {
-        if (effect instanceof Effect.Answer(long id, Object result) && result instanceof Update update) {
+        if (effect instanceof Effect.Complete(long id, Object result) && result instanceof LocalWrite update) {
             if (update.version() > 0) updates.add(update);
         } else if (effect instanceof Effect.Publish publish) {
             if (publish.event() instanceof Changed changed) changes.add(changed);
             if (publish.event() instanceof SelfChanged) renewed = true;
-            if (publish.event() instanceof StateEvent.Lost(Update removal)) {
+            if (publish.event() instanceof StateEvent.ValueLost(LocalWrite removal)) {
                 lost++;
                 updates.add(removal);
             }
@@ -97,7 +98,7 @@ final class StateMeasures implements Observer {
     @Override
     public void handled(long atNanos, Host host) {
         if (renewed) repeated(atNanos, host);
-        for (Update update : updates) {
+        for (LocalWrite update : updates) {
             made++;
             history.made(update, changes, atNanos);
             written.accept(host, update);
@@ -110,7 +111,8 @@ final class StateMeasures implements Observer {
         for (int i = open.size() - 1; i >= 0; i--) {
             if (!open.get(i).reply.isDone()) continue;
             Wait wait = open.remove(i);
-            if (wait.reply.refusal() == null && wait.reply.result() instanceof SeenBy by) ended(host, wait, by);
+            if (wait.reply.refusal() == null && wait.reply.result() instanceof ReplicationProgress by)
+                ended(host, wait, by);
         }
     }
 
@@ -121,8 +123,8 @@ final class StateMeasures implements Observer {
         for (Changed change : changes)
             for (Sibling value : change.after().siblings())
                 if (value.origin().equals(replica.sharedOrigin())
-                        || value.origin().equals(replica.factsOrigin()))
-                    history.made(new Update(change.key(), value.origin(), value.version()), changes, atNanos);
+                        || value.origin().equals(replica.nodeStateOrigin()))
+                    history.made(new LocalWrite(change.key(), value.origin(), value.version()), changes, atNanos);
     }
 
     private void shown(long atNanos, Host host) {
@@ -132,7 +134,7 @@ final class StateMeasures implements Observer {
             for (Sibling value : change.after().siblings())
                 if (!restoring
                         && !value.origin().equals(replica.sharedOrigin())
-                        && !value.origin().equals(replica.factsOrigin())
+                        && !value.origin().equals(replica.nodeStateOrigin())
                         && !change.before().siblings().contains(value)) {
                     long madeAt = history.madeAtNanos(value.origin(), value.version());
                     if (madeAt > 0) delays.add(atNanos - madeAt);
@@ -143,19 +145,19 @@ final class StateMeasures implements Observer {
         }
     }
 
-    private void ended(Host host, Wait wait, SeenBy by) {
+    private void ended(Host host, Wait wait, ReplicationProgress by) {
         awaited.add(sim.nowNanos() - wait.sinceNanos);
         if (!(host.machine() instanceof NodeMachine asker)) return;
         // Without a key, a stranger can confirm an open wait in the name of any member.
         if (wait.sinceNanos <= forgedNanos.getAsLong()) return;
         Origin origin = wait.update.origin();
-        if (!origin.shared() && !origin.equals(asker.state().factsOrigin())) return; // written again in a new life
+        if (!origin.shared() && !origin.equals(asker.state().nodeStateOrigin())) return; // written again in a new life
         for (Member member : asker.membership().members()) {
             StateReplica replica = replica(sim.hosts().get(Nodes.host(member.name())));
             // A restarted member is a new one. The asker's view holds the process that had the update.
             if (replica == null
                     || !by.members().contains(member.name())
-                    || replica.factsOrigin().life() != member.generation()) continue;
+                    || replica.nodeStateOrigin().runId() != member.generation()) continue;
             if (!history.has(replica.store(), wait.update))
                 breach.accept(
                         "no-wait-ends-too-early",
@@ -174,7 +176,7 @@ final class StateMeasures implements Observer {
             stores.add(store);
             // Only updates that a running host has count, and facts only while their owner runs.
             for (Origin origin : store.origins())
-                if (origin.shared() || isAlive(origin)) newest.merge(origin, store.seen(origin), Math::max);
+                if (origin.shared() || isAlive(origin)) newest.merge(origin, store.visibleVersion(origin), Math::max);
             long sent = replica.sentBytes();
             long before = bytesBefore.getOrDefault(host.index(), 0L);
             bytesBefore.put(host.index(), sent);
@@ -183,7 +185,7 @@ final class StateMeasures implements Observer {
         long oldest = sim.nowNanos();
         for (StateStore store : stores)
             for (Map.Entry<Origin, Long> each : newest.entrySet()) {
-                long seen = store.seen(each.getKey());
+                long seen = store.visibleVersion(each.getKey());
                 if (seen >= each.getValue()) continue;
                 long madeAt = history.madeAtNanos(each.getKey(), seen + 1);
                 if (madeAt > 0) oldest = Math.min(oldest, madeAt);
@@ -193,7 +195,7 @@ final class StateMeasures implements Observer {
 
     private boolean isAlive(Origin facts) {
         StateReplica owner = replica(sim.hosts().get(Nodes.host(facts.node())));
-        return owner != null && owner.factsOrigin().equals(facts);
+        return owner != null && owner.nodeStateOrigin().equals(facts);
     }
 
     /** Whether all running hosts that pass {@code asked} have the same state. */

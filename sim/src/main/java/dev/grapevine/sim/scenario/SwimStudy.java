@@ -123,7 +123,7 @@ public final class SwimStudy {
             Map<String, String> quiet =
                     Map.of("nodes", "" + nodes, "start-over", "1s", "duration", "1h", "faults", "[]", "expect", "{}");
             ScenarioRun run = new ScenarioRun(Scenario.read("crash-ten", seed, quiet));
-            periodNanos = run.scenario().settings.probeNanos();
+            periodNanos = run.scenario().settings.probeIntervalNanos();
             sim = run.simulation();
             random = Draws.generator(~seed);
             moments = new double[nodes];

@@ -44,7 +44,7 @@ public final class Transcript implements Observer {
                 line(atNanos, host, "stream " + stream + " brings " + bytes.remaining() + " bytes");
             case Input.StreamClosed(long stream, var reason) ->
                 line(atNanos, host, "stream " + stream + " closed: " + reason);
-            case Input.Commanded(long id, var command) ->
+            case Input.CommandReceived(long id, var command) ->
                 line(atNanos, host, "asked to " + command.getClass().getSimpleName());
             case Input.Paused(long lost) -> line(atNanos, host, "slept %.3f s".formatted(lost / 1e9));
             case Input.Resolved(String name, int port, var addresses) ->
@@ -64,7 +64,7 @@ public final class Transcript implements Observer {
             case Effect.OpenStream(long stream, Address to, long timeout) ->
                 line(atNanos, host, "opens stream " + stream + " to " + name(to));
             case Effect.Publish(Event event) -> line(atNanos, host, "* " + describe(event));
-            case Effect.Refuse(long id, String reason) -> line(atNanos, host, "refuses: " + reason);
+            case Effect.Reject(long id, String reason) -> line(atNanos, host, "refuses: " + reason);
             default -> {} // the receiver of a stream shows what was written
         }
     }
@@ -96,9 +96,9 @@ public final class Transcript implements Observer {
     private String describe(Event event) {
         return switch (event) {
             case MembershipEvent.MemberChanged(var kind, Member member, var before, var evidence) ->
-                member.name() + " " + kind.name().toLowerCase(Locale.ROOT) + ": " + evidence.note() + " (incarnation "
+                member.name() + " " + kind.name().toLowerCase(Locale.ROOT) + ": " + evidence.reason() + " (incarnation "
                         + member.incarnation()
-                        + (evidence.toldBy() == null ? "" : ", from " + name(evidence.toldBy()))
+                        + (evidence.receivedFrom() == null ? "" : ", from " + name(evidence.receivedFrom()))
                         + (evidence.source().equals(member.name()) ? "" : ", accused by " + evidence.source())
                         + (evidence.confirmers().isEmpty() ? "" : ", confirmed by " + evidence.confirmers()) + ")";
             case Rumor rumor ->

@@ -3,10 +3,10 @@ package dev.grapevine.sim.scenario;
 import dev.grapevine.sim.Draws;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.LocalWrite;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
-import dev.grapevine.state.Update;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -74,13 +74,13 @@ final class Writers {
         if (!host.isUp()) return;
         String name = "k" + number;
         if (writing.kind().equals("counter")) {
-            sim.command(host, new StateCommand.Count(name, removes ? -1 : 1));
+            sim.command(host, new StateCommand.Increment(name, removes ? -1 : 1));
             return;
         }
         StateKey key = switch (writing.kind()) {
-            case "facts" -> StateKey.fact(Nodes.name(host.index()), name);
-            case "latest" -> StateKey.shared(Spaces.latest("x"), name);
-            default -> StateKey.shared(Spaces.shared("x"), name);
+            case "facts" -> StateKey.nodeState(Nodes.name(host.index()), name);
+            case "latest" -> StateKey.shared(Namespaces.lwwMap("x"), name);
+            default -> StateKey.shared(Namespaces.multiValueMap("x"), name);
         };
         byte[] value = new byte[writing.bytes()];
         random.nextBytes(value);
@@ -88,11 +88,11 @@ final class Writers {
         sim.command(host, new StateCommand.Write(key, removes ? null : value, null, stamped));
     }
 
-    private void written(Host host, Update update) {
+    private void written(Host host, LocalWrite update) {
         if (awaits == 0 || waitRandom.nextDouble() >= awaits) return;
         after(0, () -> {
             if (!host.isUp()) return;
-            var wait = new StateCommand.Await(update, -1);
+            var wait = new StateCommand.AwaitReplication(update, -1);
             measures.awaits(host, update, sim.command(host, wait));
         });
     }

@@ -3,7 +3,7 @@ package dev.grapevine.sim.broadcast;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.topic.Source;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicAim;
 import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
@@ -23,7 +23,8 @@ class TopicSwarmTest {
     }
 
     private static void assertKept(TopicSwarm swarm) {
-        for (Source source : swarm.sources()) assertThat(swarm.broken(source)).isEmpty();
+        for (PublisherId source : swarm.sources())
+            assertThat(swarm.broken(source)).isEmpty();
     }
 
     @ParameterizedTest
@@ -48,7 +49,7 @@ class TopicSwarmTest {
         for (int i = 9; i < 200; i++) alive.add(i);
         for (int second = 0; second < 10; second++) {
             for (int i = 0; i < 10; i++) {
-                swarm.publish(i % 3, Guarantee.REPAIRED, new byte[1000]);
+                swarm.publish(i % 3, Guarantee.RELIABLE, new byte[1000]);
                 swarm.run(100 * MS);
             }
             if (second % 5 == 2) { // a percent a minute would be one in 30 s: this is six times as much
@@ -68,7 +69,7 @@ class TopicSwarmTest {
         TopicSwarm swarm = swarm(30, seed);
         swarm.loss(0.2);
         for (int i = 0; i < 60; i++) {
-            swarm.publish(i % 3, Guarantee.ORDERED, new byte[50]);
+            swarm.publish(i % 3, Guarantee.FIFO, new byte[50]);
             swarm.run(40 * MS);
             if (i == 20) swarm.slow(7, 2 * SECOND);
             if (i == 30) swarm.crash(11);
@@ -85,21 +86,21 @@ class TopicSwarmTest {
     void aLateNewcomerGetsTheMessagesOfTheWindow() {
         TopicSwarm swarm = swarm(20, 5);
         for (int i = 0; i < 300; i++) {
-            swarm.publish(0, Guarantee.ORDERED, new byte[100]);
+            swarm.publish(0, Guarantee.FIFO, new byte[100]);
             swarm.run(5 * MS);
         }
         int late = swarm.join();
         swarm.run(10 * SECOND);
-        Source source = swarm.sources().iterator().next();
+        PublisherId source = swarm.sources().iterator().next();
         assertThat(swarm.deliveries(late, source)).hasSize(300).isSorted();
     }
 
     @Test
     void aNewcomerGetsNoMessagesOlderThanTheWindow() {
         TopicSwarm swarm = swarm(10, 6);
-        swarm.publish(0, Guarantee.ORDERED, new byte[1]);
+        swarm.publish(0, Guarantee.FIFO, new byte[1]);
         swarm.run(58 * SECOND);
-        swarm.publish(0, Guarantee.ORDERED, new byte[1]);
+        swarm.publish(0, Guarantee.FIFO, new byte[1]);
         swarm.run(4 * SECOND);
         int late = swarm.join();
         swarm.run(5 * SECOND);
@@ -109,11 +110,11 @@ class TopicSwarmTest {
     @Test
     void aPartitionIsRepairedWithinTheWindow() {
         TopicSwarm swarm = swarm(40, 7);
-        swarm.publish(0, Guarantee.REPAIRED, new byte[100]);
+        swarm.publish(0, Guarantee.RELIABLE, new byte[100]);
         swarm.run(SECOND);
         swarm.partition(15);
         for (int i = 0; i < 100; i++) {
-            swarm.publish(i % 2 == 0 ? 0 : 30, Guarantee.REPAIRED, new byte[100]);
+            swarm.publish(i % 2 == 0 ? 0 : 30, Guarantee.RELIABLE, new byte[100]);
             swarm.run(50 * MS);
         }
         swarm.partition(0);
@@ -124,12 +125,12 @@ class TopicSwarmTest {
     @Test
     void aSlowMemberSlowsNoOther() {
         TopicSwarm swarm = swarm(50, 8);
-        swarm.publish(0, Guarantee.REPAIRED, new byte[100]);
+        swarm.publish(0, Guarantee.RELIABLE, new byte[100]);
         swarm.run(SECOND);
         swarm.slow(17, 5 * SECOND);
         swarm.reset();
         for (int i = 0; i < 200; i++) {
-            swarm.publish(0, Guarantee.REPAIRED, new byte[100]);
+            swarm.publish(0, Guarantee.RELIABLE, new byte[100]);
             swarm.run(10 * MS);
         }
         assertThat(swarm.measures().latencyMillis(0.9)).isLessThan(15);
@@ -140,7 +141,7 @@ class TopicSwarmTest {
     @Test
     void largeMessagesAndBurstsWaitForTheirTurn() {
         TopicSwarm swarm = swarm(12, 9);
-        for (int i = 0; i < 12; i++) swarm.publish(3, Guarantee.ORDERED, new byte[1 << 20]);
+        for (int i = 0; i < 12; i++) swarm.publish(3, Guarantee.FIFO, new byte[1 << 20]);
         swarm.run(5 * SECOND);
         assertThat(swarm.accepted()).isEqualTo(12);
         assertThat(swarm.measures().sentPerDelivery()).isBetween(1.0, 1.02);
@@ -211,7 +212,7 @@ class TopicSwarmTest {
                 .anyMatch(aimed -> aimed.neededBytesPerSecond() > limit)
                 .allMatch(aimed -> aimed.expectedCoverage() < 0.9999);
         for (int node = 0; node < 100; node++) // the publisher may spend it too, and waits
-        assertThat(swarm.topics(node).counters().payloadsSent() * 100).isLessThan(45 * limit * 2);
+        assertThat(swarm.topics(node).metrics().payloadsSent() * 100).isLessThan(45 * limit * 2);
         swarm.loss(0);
         swarm.run(200 * SECOND); // the waiting messages are sent
         for (int i = 0; i < 1_500; i++) { // several hundred messages replace the old measurements

@@ -39,11 +39,11 @@ class ReplayTest {
 
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
-            if (!(input instanceof Input.Commanded(long id, Command command))) return;
+            if (!(input instanceof Input.CommandReceived(long id, Command command))) return;
             if (!(command instanceof Add(long number))) throw new IllegalStateException("a " + command);
             if (number < 0) throw new IllegalArgumentException("negative");
             sum += number * step;
-            effects.add(new Effect.Answer(id, sum));
+            effects.add(new Effect.Complete(id, sum));
         }
 
         @Override
@@ -71,7 +71,7 @@ class ReplayTest {
     }
 
     private void give(Command command) {
-        Input input = new Input.Commanded(inputs, command);
+        Input input = new Input.CommandReceived(inputs, command);
         long now = 10 * inputs++;
         Effects effects = new Effects();
         RuntimeException thrown = null;
@@ -81,7 +81,7 @@ class ReplayTest {
         } catch (RuntimeException fault) {
             thrown = fault;
         }
-        put(encoder.outcome(effects, recorded.nextDeadlineNanos(), thrown));
+        put(encoder.result(effects, recorded.nextDeadlineNanos(), thrown));
     }
 
     private void file(int segment) throws IOException {
@@ -132,7 +132,7 @@ class ReplayTest {
     void aDifferentDeadlineIsADifference() throws IOException {
         header(0, 0);
         encoder.input(new Input.Tick(), 0);
-        put(encoder.outcome(new Effects(), 9, null));
+        put(encoder.result(new Effects(), 9, null));
         file(0);
         assertThat(replay(1).difference().what())
                 .isEqualTo("the next deadline is 0.000000000 s, recorded was 0.000000009 s");

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.query.Questioned;
-import dev.grapevine.rpc.Called;
+import dev.grapevine.query.QueryReceived;
+import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.state.StateEvent;
-import dev.grapevine.state.Stored;
-import dev.grapevine.topic.Source;
+import dev.grapevine.state.StorageRecord;
+import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.TopicEvent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,13 +17,15 @@ class EventTextTest {
     @Test
     void bytesAreCountedAndNotNamedByTheirIdentity() {
         byte[] bytes = new byte[3];
-        Source source = new Source("news", "a", 1, Guarantee.ORDERED, 60_000);
-        assertThat(EventText.of(new StateEvent.Keep(List.of(new Stored(bytes, bytes), new Stored(bytes, null)))))
+        PublisherId source = new PublisherId("news", "a", 1, Guarantee.FIFO, 60_000);
+        assertThat(EventText.of(new StateEvent.Persist(
+                        List.of(new StorageRecord(bytes, bytes), new StorageRecord(bytes, null)))))
                 .isEqualTo("stores 2 entries of state");
         assertThat(EventText.of(new TopicEvent.Delivered(source, 7, bytes, Address.loopback(1), 2, 0)))
                 .isEqualTo("gets message 7 of a on topic news after 2 hops, 3 bytes");
-        assertThat(EventText.of(new Called("a", 1, 1, 1, "price", "", bytes, 0)))
+        assertThat(EventText.of(new RequestReceived("a", 1, 1, 1, "price", "", bytes, 0)))
                 .isEqualTo("gets call price of a, 3 bytes");
-        assertThat(EventText.of(new Questioned("a", 1, "load", bytes, 0))).isEqualTo("gets query load of a, 3 bytes");
+        assertThat(EventText.of(new QueryReceived("a", 1, "load", bytes, 0)))
+                .isEqualTo("gets query load of a, 3 bytes");
     }
 }

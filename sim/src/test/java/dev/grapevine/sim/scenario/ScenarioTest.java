@@ -3,7 +3,7 @@ package dev.grapevine.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.sim.Draws;
 import dev.grapevine.sim.Latency;
@@ -147,12 +147,12 @@ class ScenarioTest {
                 rumors { exchange = push, fanout = 2 }
                 """);
         Scenario scenario = Scenario.read(source, 1, Map.of());
-        assertThat(scenario.settings.probeNanos()).isEqualTo(250_000_000);
+        assertThat(scenario.settings.probeIntervalNanos()).isEqualTo(250_000_000);
         assertThat(scenario.settings.indirectProbes()).isEqualTo(1);
-        assertThat(scenario.settings.stormShare()).isEqualTo(0.5);
-        assertThat(scenario.settings.gossipNanos())
-                .isEqualTo(MembershipSettings.of(MembershipSettings.Profile.LAN).gossipNanos());
-        assertThat(scenario.rumors.direction()).isEqualTo(Exchange.PUSH);
+        assertThat(scenario.settings.selfPreservationThreshold()).isEqualTo(0.5);
+        assertThat(scenario.settings.gossipIntervalNanos())
+                .isEqualTo(MembershipSettings.of(MembershipSettings.Profile.LAN).gossipIntervalNanos());
+        assertThat(scenario.rumors.mode()).isEqualTo(GossipMode.PUSH);
         assertThat(scenario.rumors.fanout()).isEqualTo(2);
     }
 

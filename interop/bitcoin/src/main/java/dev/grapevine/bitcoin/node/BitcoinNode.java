@@ -36,7 +36,7 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RefusedException}, whose message
+ * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RejectedException}, whose message
  * says why.
  */
 public final class BitcoinNode implements AutoCloseable {

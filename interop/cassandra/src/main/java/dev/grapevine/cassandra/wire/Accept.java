@@ -22,7 +22,7 @@ public record Accept(int max, int use) {
 
     /** Reads {@link #BYTES} bytes. */
     public static Accept decode(ByteBuffer from) {
-        Wire.need(from, BYTES);
+        Wire.require(from, BYTES);
         int start = from.position();
         Accept accept = new Accept(from.getInt(), from.getInt());
         if (from.getInt() != Checksums.crc32(from, start, 8))

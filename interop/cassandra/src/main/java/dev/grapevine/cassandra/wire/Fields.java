@@ -20,7 +20,7 @@ final class Fields {
     static long vint(ByteBuffer from) {
         int first = Wire.u8(from);
         int more = Integer.numberOfLeadingZeros(~(first << 24));
-        Wire.need(from, more);
+        Wire.require(from, more);
         long value = more >= 7 ? 0 : first & 0xFF >>> (more + 1);
         for (int i = 0; i < more; i++) value = value << 8 | from.get() & 0xFF;
         return value;
@@ -53,15 +53,15 @@ final class Fields {
     /** Reads a text in the format of {@link java.io.DataInput#readUTF}. */
     static String utf(ByteBuffer from) {
         int start = from.position();
-        Wire.need(from, 2);
+        Wire.require(from, 2);
         int size = 2 + (from.getShort(start) & 0xFFFF);
-        Wire.need(from, size);
+        Wire.require(from, size);
         try {
             byte[] bytes = new byte[size];
             from.get(bytes);
             return new DataInputStream(new ByteArrayInputStream(bytes)).readUTF();
         } catch (IOException malformed) {
-            throw new MalformedPacketException(Reason.BAD_TEXT, start);
+            throw new MalformedPacketException(Reason.BAD_UTF8, start);
         }
     }
 
@@ -78,7 +78,7 @@ final class Fields {
         int start = from.position();
         int size = Wire.u8(from);
         if (size != 6 && size != 18) throw new MalformedPacketException(Reason.BAD_VALUE, start);
-        Wire.need(from, size);
+        Wire.require(from, size);
         byte[] ip = new byte[size - 2];
         from.get(ip);
         return Address.of(ip, from.getShort() & 0xFFFF);

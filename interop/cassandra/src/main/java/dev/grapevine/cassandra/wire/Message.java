@@ -37,7 +37,7 @@ public record Message(
     /** Reads a message. */
     static Message decode(ByteBuffer from) {
         Header header = header(from);
-        Wire.need(from, header.payloadBytes);
+        Wire.require(from, header.payloadBytes);
         ByteBuffer payload = from.slice(from.position(), header.payloadBytes);
         from.position(from.position() + header.payloadBytes);
         Message empty = header.message;
@@ -64,7 +64,7 @@ public record Message(
         for (int i = Fields.vint(from, MAX_PARAMETERS); i > 0; i--) {
             long type = Fields.vint(from);
             int size = Fields.vint(from, from.remaining());
-            Wire.need(from, size);
+            Wire.require(from, size);
             ByteBuffer value = from.slice(from.position(), size);
             from.position(from.position() + size);
             if (type == RESPOND_TO) respondTo = Fields.address(value);

@@ -135,7 +135,7 @@ public final class RedisNode implements AutoCloseable {
      * What has happened to a node, with the evidence, oldest first.
      *
      * @param node its name or id
-     * @throws dev.grapevine.core.RefusedException if there is no such node
+     * @throws dev.grapevine.core.RejectedException if there is no such node
      */
     @SuppressWarnings("unchecked") // the command names the type
     public List<RedisEvent.Happened> why(String node) {

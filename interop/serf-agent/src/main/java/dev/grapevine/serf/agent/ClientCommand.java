@@ -284,7 +284,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
     private static int version(ClientCall call) {
         if (!call.parse()) return ClientCall.FAILED;
-        String text = "Grapevine " + Version.text() + "\nAgent Protocol: 5 (Understands back to: 2)";
-        return call.done(text, "version", Version.text(), "protocol_max", 5, "protocol_min", 2);
+        String text = "Grapevine " + Version.current() + "\nAgent Protocol: 5 (Understands back to: 2)";
+        return call.done(text, "version", Version.current(), "protocol_max", 5, "protocol_min", 2);
     }
 }

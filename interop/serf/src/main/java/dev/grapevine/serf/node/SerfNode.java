@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RefusedException}, whose message
+ * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RejectedException}, whose message
  * says why. After {@link #close}, futures fail with {@link java.util.concurrent.RejectedExecutionException}.
  * {@link #close} announces nothing, so the other members will report a failure; call {@link #leave} first to leave
  * properly.

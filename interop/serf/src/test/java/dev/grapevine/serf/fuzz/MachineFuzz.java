@@ -57,13 +57,13 @@ public final class MachineFuzz {
             }
             effects.clear();
         }
-        machine.handle(new Input.Commanded(1, new SerfCommand.Members()), now, effects);
+        machine.handle(new Input.CommandReceived(1, new SerfCommand.Members()), now, effects);
         check(effects);
     }
 
     private static void check(Effects effects) {
         for (Effect effect : effects.list()) {
-            if (!(effect instanceof Effect.Answer(long id, Object members)) || id != 1) continue;
+            if (!(effect instanceof Effect.Complete(long id, Object members)) || id != 1) continue;
             for (Object each : (List<?>) members)
                 if (each instanceof SerfMember member
                         && member.name().equals("self")

@@ -7,7 +7,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.membership.Status;
 import dev.grapevine.serf.MemberStatus;
 import dev.grapevine.serf.SerfCommand;
@@ -110,8 +110,8 @@ class SerfNodeTest {
             assertThat(failed.member().status()).isEqualTo(Status.FAILED);
             assertThat(failed.evidence().source()).isEqualTo("watcher");
             assertThat(failed.evidence().observations())
-                    .extracting(Observation::path)
-                    .containsExactly(Path.DATAGRAM, Path.STREAM);
+                    .extracting(Observation::type)
+                    .containsExactly(ProbeType.UDP, ProbeType.TCP);
             assertThat(watcher.why("victim"))
                     .extracting(Evidence::status)
                     .containsExactly(Status.ALIVE, Status.SUSPECT, Status.FAILED);

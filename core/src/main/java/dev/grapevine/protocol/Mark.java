@@ -1,4 +1,0 @@
-package dev.grapevine.protocol;
-
-/** What a node has of one source: everything numbered {@code first..last}. */
-public record Mark(long source, long first, long last) {}

@@ -1,0 +1,43 @@
+package dev.grapevine.protocol;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The members at one moment. A node builds it once for all its protocols. */
+public final class MemberSnapshot {
+    /** A roster without members. */
+    public static final MemberSnapshot EMPTY = new MemberSnapshot(List.of(), List.of());
+
+    private final List<Member> members;
+    private final List<Address> livePeers;
+
+    private MemberSnapshot(List<Member> members, List<Address> livePeers) {
+        this.members = List.copyOf(members);
+        this.livePeers = List.copyOf(livePeers);
+    }
+
+    /** All members that have not left, including failed ones and this node. */
+    public List<Member> members() {
+        return members;
+    }
+
+    /** Addresses of the live members without this node. */
+    public List<Address> livePeers() {
+        return livePeers;
+    }
+
+    /** Builds a roster from all members; {@code self} is this node's name. */
+    public static MemberSnapshot of(Iterable<Member> all, String self) {
+        List<Member> members = new ArrayList<>();
+        List<Address> livePeers = new ArrayList<>();
+        for (Member member : all) {
+            if (member.status() == Status.LEFT) continue;
+            members.add(member);
+            if (member.isLive() && !member.name().equals(self)) livePeers.add(member.address());
+        }
+        return new MemberSnapshot(members, livePeers);
+    }
+}

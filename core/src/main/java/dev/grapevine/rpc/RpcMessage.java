@@ -1,0 +1,94 @@
+package dev.grapevine.rpc;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Encodable;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A frame between two members. Each member numbers its frames to the other and confirms the frames it receives. So a
+ * frame counts once, even if the stream that carried it broke.
+ *
+ * @param from the sender's name
+ * @param session the sender's, in which {@code number} counts
+ * @param to the receiver's, in which {@code taken} counts
+ * @param byStream whether the frame travels by stream; then its confirmation does so too
+ * @param sequence of this frame, from 1; 0 if it only confirms
+ * @param ack the largest number that the sender received from the receiver
+ */
+public record RpcMessage(String from, Session session, Session to, boolean byStream, long sequence, long ack, Body body)
+        implements Encodable {
+    /** Most bytes of the payload of a call or an answer. */
+    public static final int MAX_PAYLOAD_BYTES = 16 << 20;
+
+    /** Most bytes of a handler's name in UTF-8. */
+    public static final int MAX_HANDLER_BYTES = 128;
+
+    /** Most bytes of a key in UTF-8. */
+    public static final int MAX_KEY_BYTES = 1024;
+
+    private static final int MAX_TIMEOUT_MILLIS = 3_600_000;
+
+    /** The contents of a frame. */
+    public sealed interface Body {
+        /** Only confirms, or replaces contents that nobody needs any more. */
+        record Empty() implements Body {}
+
+        /**
+         * @param key whose owner is called; empty if the caller named the member
+         * @param timeoutMillis the caller's remaining time
+         */
+        record Request(long id, String handler, String key, int timeoutMillis, byte[] payload) implements Body {}
+
+        /** @param status one that the called member decides */
+        record Response(long id, RpcStatus status, byte[] payload) implements Body {}
+    }
+
+    private static final Session SESSION = new Session(0, 0);
+    private static final byte[] NO_BYTES = {};
+    private static final List<Body> BODIES = List.of(
+            new Body.Empty(), new Body.Request(0, "", "", 0, NO_BYTES), new Body.Response(0, RpcStatus.OK, NO_BYTES));
+    private static final List<RpcStatus> WIRE_STATUSES =
+            List.of(RpcStatus.values()).subList(0, RpcStatus.NOT_OWNER.ordinal() + 1);
+
+    @Override
+    public RpcMessage visitFields(Fields f) {
+        String sender = f.string(from, 1, Member.MAX_NAME_BYTES);
+        Session senderSession = session.visitFields(f);
+        Session receiverSession = to.visitFields(f);
+        boolean stream = f.flag(byStream);
+        long frameSequence = f.varint(sequence);
+        long acked = f.varint(ack);
+        Body visitedBody = visitFields(f.typeTag(body, BODIES), f);
+        return f.isReading()
+                ? new RpcMessage(sender, senderSession, receiverSession, stream, frameSequence, acked, visitedBody)
+                : this;
+    }
+
+    private static Body visitFields(Body body, Fields f) {
+        return switch (body) {
+            case Body.Empty empty -> empty;
+            case Body.Request(long id, String handler, String key, int timeoutMillis, byte[] payload) ->
+                new Body.Request(
+                        f.varint(id),
+                        f.string(handler, 1, MAX_HANDLER_BYTES),
+                        f.string(key, 0, MAX_KEY_BYTES),
+                        f.varint(timeoutMillis, 0, MAX_TIMEOUT_MILLIS),
+                        f.bytes(payload, MAX_PAYLOAD_BYTES));
+            case Body.Response(long id, RpcStatus status, byte[] payload) ->
+                new Body.Response(
+                        f.varint(id), f.enumValue(status, WIRE_STATUSES), f.bytes(payload, MAX_PAYLOAD_BYTES));
+        };
+    }
+
+    /**
+     * Reads one message.
+     *
+     * @throws MalformedPacketException if these bytes are no message
+     */
+    public static RpcMessage decode(ByteBuffer from) {
+        return new RpcMessage("", SESSION, SESSION, false, 0, 0, BODIES.getFirst()).visitFields(Fields.reader(from));
+    }
+}

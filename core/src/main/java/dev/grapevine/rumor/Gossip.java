@@ -1,6 +1,0 @@
-package dev.grapevine.rumor;
-
-import dev.grapevine.core.Command;
-
-/** Spreads a rumor of up to {@link Rumors#MAX_BYTES} bytes to all members. Answered with its {@link Rumor#id}. */
-public record Gossip(byte[] payload) implements Command {}

@@ -1,0 +1,6 @@
+package dev.grapevine.rumor;
+
+import dev.grapevine.core.Command;
+
+/** Spreads a rumor of up to {@link RumorProtocol#MAX_BYTES} bytes to all members. Answered with its {@link Rumor#id}. */
+public record PublishRumor(byte[] payload) implements Command {}

@@ -1,4 +1,0 @@
-package dev.grapevine.state;
-
-/** A key and its entry. */
-public record Kept(StateKey key, Entry entry) {}
