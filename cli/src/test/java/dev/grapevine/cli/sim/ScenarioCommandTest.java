@@ -54,7 +54,7 @@ class ScenarioCommandTest {
                 "run crash-ten --set nods=5",
                 "run crash-ten --set network.latency.model=teleport",
                 "run crash-ten --set protocol=carrier-pigeon",
-                "run crash-ten --set protocol=serf --set settings.probe=1s",
+                "run crash-ten --set protocol=serf --set settings.probe-interval=1s",
                 "run swarm --set protocol=serf",
                 "run crash-ten --seed seven",
                 "run crash-ten --report /nowhere/at/all.html",

@@ -16,7 +16,7 @@ final class Settings {
     private Settings() {}
 
     /**
-     * Every number of {@link MembershipSettings} is a key: {@code probeNanos} is {@code probe = 500ms},
+     * Every number of {@link MembershipSettings} is a key: {@code probeIntervalNanos} is {@code probe-interval = 500ms},
      * {@code indirectProbes} is {@code indirect-probes = 1}. The keys come from the record itself, so that no setting
      * can be forgotten here.
      */

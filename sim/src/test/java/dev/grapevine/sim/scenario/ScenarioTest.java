@@ -86,7 +86,7 @@ class ScenarioTest {
                 "clusters = 11 | mine.conf:1: clusters is 11: from 1 to 10",
                 "protocol = carrier-pigeon | mine.conf:1: protocol is \"carrier-pigeon\": one of native",
                 "settings { probes = 1s } | mine.conf:1: unknown key settings.probes",
-                "settings { probe = 0 } | probeNanos must be positive",
+                "settings { probe-interval = 0 } | probeIntervalNanos must be positive",
                 "rumors { exchange = shove } | mine.conf:1: rumors.exchange is \"shove\"",
                 "faults = [{ kind = churn }] | mine.conf:1: faults[0]: churn needs for and every",
                 "network { latency { model = matrix } } | mine.conf:1: network.latency.between must be rows",
@@ -143,7 +143,7 @@ class ScenarioTest {
     @Test
     void everySettingOfMembershipCanBeChanged() throws IOException {
         String source = file("""
-                settings { probe = 250ms, indirect-probes = 1, storm-share = 0.5 }
+                settings { probe-interval = 250ms, indirect-probes = 1, self-preservation-threshold = 0.5 }
                 rumors { exchange = push, fanout = 2 }
                 """);
         Scenario scenario = Scenario.read(source, 1, Map.of());
