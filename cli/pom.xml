@@ -5,7 +5,7 @@
   <artifactId>grapevine-cli</artifactId>
   <name>Grapevine CLI</name>
   <description>The grapevine command, its archive and its image.</description>
-  <properties><test.options>@${project.basedir}/spark.options</test.options></properties>
+  <properties><test.options>@${project.basedir}/src/dist/conf/spark.options</test.options></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
@@ -31,4 +31,112 @@
       <exclusions><exclusion><groupId>org.apache.logging.log4j</groupId><artifactId>log4j-slf4j2-impl</artifactId></exclusion></exclusions>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- The assembly plugin would leave the jars of an earlier build in lib/. -->
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>unpacked</id><phase>prepare-package</phase><goals><goal>clean</goal></goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets><fileset><directory>${project.build.directory}/grapevine</directory></fileset></filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>completion</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument><argument>-cp</argument><classpath/>
+                <argument>picocli.AutoComplete</argument><argument>--force</argument>
+                <argument>--completionScript=${project.build.directory}/grapevine.bash</argument>
+                <argument>dev.grapevine.cli.Main</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>third-party</id><phase>prepare-package</phase><goals><goal>add-third-party</goal></goals>
+            <configuration>
+              <excludedScopes>test,provided</excludedScopes>
+              <excludedGroups>dev\.grapevine</excludedGroups>
+              <failOnMissing>true</failOnMissing>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId>
+        <configuration><appendAssemblyId>false</appendAssemblyId><attach>false</attach><tarLongFileMode>posix</tarLongFileMode></configuration>
+        <executions>
+          <execution>
+            <id>unpacked</id><phase>package</phase><goals><goal>single</goal></goals>
+            <configuration><finalName>grapevine</finalName><descriptors><descriptor>src/assembly/unpacked.xml</descriptor></descriptors></configuration>
+          </execution>
+          <execution>
+            <id>archive</id><phase>package</phase><goals><goal>single</goal></goals>
+            <configuration><finalName>grapevine-${project.version}</finalName><descriptors><descriptor>src/assembly/archive.xml</descriptor></descriptors></configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <!-- The OCI image, built without Docker: scripts/dist -->
+      <id>image</id>
+      <properties>
+        <jib.from.image>eclipse-temurin:25-jre</jib.from.image>
+        <jib.to.image>grapevine:${project.version}</jib.to.image>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.google.cloud.tools</groupId><artifactId>jib-maven-plugin</artifactId><version>${jib.version}</version>
+            <configuration>
+              <containerizingMode>packaged</containerizingMode>
+              <container>
+                <format>OCI</format>
+                <mainClass>dev.grapevine.cli.Main</mainClass>
+                <args><arg>agent</arg></args>
+                <jvmFlags>
+                  <jvmFlag>-XX:+UseSerialGC</jvmFlag><jvmFlag>-XX:TieredStopAtLevel=1</jvmFlag><jvmFlag>-Xms8m</jvmFlag>
+                  <!-- Nothing is written outside /data, so the root file system can be read-only. -->
+                  <jvmFlag>-XX:-UsePerfData</jvmFlag><jvmFlag>-Djava.io.tmpdir=/data</jvmFlag>
+                </jvmFlags>
+                <environment><GRAPEVINE_DIRECTORY>/data</GRAPEVINE_DIRECTORY><LC_ALL>C.UTF-8</LC_ALL></environment>
+                <!-- Jib cannot set a file's owner, so /data is writable through group 0. -->
+                <user>10001:0</user>
+                <volumes><volume>/data</volume></volumes>
+                <workingDirectory>/data</workingDirectory>
+                <ports><port>7946/tcp</port><port>7946/udp</port><port>8500/tcp</port><port>8600/tcp</port><port>8600/udp</port></ports>
+              </container>
+              <extraDirectories>
+                <paths>
+                  <path><from>src/image</from></path>
+                  <path><from>target/grapevine</from><into>/app</into><includes>LICENSE,licenses/**</includes></path>
+                </paths>
+                <permissions><permission><file>/data</file><mode>770</mode></permission></permissions>
+              </extraDirectories>
+              <outputPaths><tar>${project.build.directory}/grapevine-${project.version}-image.tar</tar></outputPaths>
+            </configuration>
+            <executions><execution><id>image</id><phase>package</phase><goals><goal>buildTar</goal></goals></execution></executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -216,9 +216,9 @@ public final class Agent implements AutoCloseable {
         return dnsPort;
     }
 
-    /** Returns whether the agent has ended within that time. */
-    public boolean awaitEnd(Duration time) throws InterruptedException {
-        return ended.await(time.toNanos(), TimeUnit.NANOSECONDS);
+    /** Blocks until the agent is closed. */
+    public void awaitTermination() throws InterruptedException {
+        ended.await();
     }
 
     @Override

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @Command(
         description = "Make a key for a cluster: 32 random bytes in Base64. All its nodes need the same.",
         mixinStandardHelpOptions = true,
-        footer = "  export GRAPEVINE_KEY=$(./grapevine keygen)")
+        footer = "  export GRAPEVINE_KEY=$(grapevine keygen)")
 final class KeygenCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;

@@ -47,33 +47,29 @@ import picocli.CommandLine.ParameterException;
         mixinStandardHelpOptions = true,
         versionProvider = Main.VersionLine.class,
         synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            AgentCommand.class,
+            MembersCommand.class,
+            WhyCommand.class,
+            TopCommand.class,
+            WatchCommand.class,
+            TapCommand.class,
+            KeygenCommand.class,
+            SerfCommands.class,
+            DemoCommand.class,
+            SimCommand.class,
+            AdviseCommand.class,
+            ReplayCommand.class
+        },
         footer = {
             "  # Real nodes in this process, and a rumor that spreads",
-            "  ./grapevine demo",
+            "  grapevine demo",
             "  # The members that a running node knows",
-            "  ./grapevine members --at 127.0.0.1",
+            "  grapevine members --at 127.0.0.1",
             "  # The options of a command, with examples",
-            "  ./grapevine agent --help"
+            "  grapevine agent --help"
         })
 public final class Main {
-    /** Register a command here. */
-    private static final Map<String, Supplier<Object>> COMMANDS = new LinkedHashMap<>();
-
-    static {
-        COMMANDS.put(AgentCommand.NAME, AgentCommand::spec);
-        COMMANDS.put("members", MembersCommand::new);
-        COMMANDS.put("why", WhyCommand::new);
-        COMMANDS.put("top", TopCommand::new);
-        COMMANDS.put("watch", WatchCommand::new);
-        COMMANDS.put("tap", TapCommand::new);
-        COMMANDS.put("keygen", KeygenCommand::new);
-        COMMANDS.put(SerfCommands.NAME, SerfCommands::new);
-        COMMANDS.put("demo", DemoCommand::new);
-        COMMANDS.put("sim", SimCommand::new);
-        COMMANDS.put("advise", AdviseCommand::new);
-        COMMANDS.put("replay", ReplayCommand::new);
-    }
-
     private Main() {}
 
     /** Prints the version, and the Java that runs it, for {@code grapevine --version}. */
@@ -93,7 +89,7 @@ public final class Main {
      * @param args the command line
      */
     public static void main(String[] args) {
-        // serf reads its command line as Go programs do, and must start fast. picocli only lists it.
+        // serf reads its command line as Go programs do, so picocli only lists it.
         if (args.length > 0 && args[0].equals(SerfCommands.NAME)) {
             SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));
             return;
@@ -112,18 +108,13 @@ public final class Main {
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
-        return program(args).setOut(out).setErr(err).execute(args);
+        return program().setOut(out).setErr(err).execute(args);
     }
 
-    /** The command that {@code args} call, or all commands. */
-    static CommandLine program(String... args) {
+    /** Returns the whole command tree, with converters and error handlers. */
+    static CommandLine program() {
         ErrorReport errors = new ErrorReport();
-        Supplier<Object> called = args.length == 0 ? null : COMMANDS.get(args[0]);
-        // It costs time to describe what is not called.
-        CommandLine program = new CommandLine(
-                called == null ? new Main() : CommandSpec.create().name("grapevine"));
-        if (called == null) COMMANDS.forEach((name, command) -> program.addSubcommand(name, command.get()));
-        else program.addSubcommand(args[0], called.get());
+        CommandLine program = new CommandLine(new Main());
         complete(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);

@@ -27,8 +27,8 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "  # One of 100 nodes crashes",
-            "  ./grapevine sim run crash-ten --nodes 100 --seed 2",
+            "  grapevine sim run crash-ten --nodes 100 --seed 2",
             "  # An epidemic among a million nodes, beside theory",
-            "  ./grapevine sim epidemic --nodes 1e6 --report out.html"
+            "  grapevine sim epidemic --nodes 1e6 --report out.html"
         })
 final class SimCommand {}

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Who knows one command knows them all. */
 class OneStyleTest {
-    private static final String CALL = "./grapevine ";
+    private static final String CALL = "grapevine ";
     private static final Pattern WORD = Pattern.compile("'[^']*'|\\S+");
     private static final CommandLine PROGRAM = Main.program();
     private static final List<CommandSpec> COMMANDS = below(PROGRAM).toList();

@@ -6,121 +6,125 @@ import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Keys;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.runtime.Signals;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
-/** {@code grapevine agent}. It is described without annotations, since reading them took a third of its start. */
+/** {@code grapevine agent}: runs the daemon until the process is terminated. SIGHUP reloads its settings. */
+@Command(
+        name = "agent",
+        description = "Run this host's agent: service discovery and health checks, with Consul's HTTP API and DNS.",
+        mixinStandardHelpOptions = true,
+        modelTransformer = Output.WithoutReport.class,
+        footer = {
+            "  # Standalone, to try it out",
+            "  grapevine agent",
+            "  # In a cluster",
+            "  grapevine agent --bind 10.0.0.5 --join 10.0.0.4 --config /etc/grapevine.conf",
+            "  # Register a service, and look it up",
+            "  curl -X PUT -d '{\"Name\":\"web\",\"Port\":8080}' localhost:8500/v1/agent/service/register",
+            "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV"
+        })
 public final class AgentCommand implements Callable<Integer> {
-    public static final String NAME = "agent";
+    @Mixin
+    private Output output = new Output();
 
-    /** The settings that have an option of their own, by that option. */
-    private static final Map<String, String> SETTINGS = Map.of(
-            "--name", "name",
-            "--cluster", "cluster",
-            "--bind", "bind",
-            "--join", "join",
-            "--http", "http.address",
-            "--dns", "dns.address");
+    @Option(names = "--name", paramLabel = "NAME", description = "Unique in the cluster (default: the host name).")
+    private @Nullable String name;
 
-    private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
+    @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: default).")
+    private @Nullable String cluster;
 
-    private AgentCommand() {}
+    @Option(names = "--key-file", paramLabel = "FILE", description = Keys.HELP)
+    private @Nullable Path keyFile;
 
-    /** The command and its options. */
-    public static CommandSpec spec() {
-        CommandSpec spec = new AgentCommand().spec;
-        Output.options().forEach(spec::addOption);
-        spec.usageMessage()
-                .description("Run a member for this host: services and their health, over HTTP and DNS like Consul.")
-                .footer(
-                        "  # Alone on this computer, to try it",
-                        "  ./grapevine agent",
-                        "  # In a cluster",
-                        "  ./grapevine agent --bind 10.0.0.5 --join 10.0.0.4 --config /etc/grapevine.conf",
-                        "  # Register a service, and find it",
-                        "  curl -X PUT -d '{\"Name\":\"web\",\"Port\":8080}' localhost:8500/v1/agent/service/register",
-                        "  dig @127.0.0.1 -p 8600 web.service.grapevine SRV");
-        return spec.addOption(OptionSpec.builder("-h", "--help")
-                        .usageHelp(true)
-                        .description("Show this help message and exit.")
-                        .build())
-                .addOption(OptionSpec.builder("-V", "--version")
-                        .versionHelp(true)
-                        .description("Print version information and exit.")
-                        .build())
-                .addOption(text("--name", "NAME", "Unique in the cluster (default: this host's name)."))
-                .addOption(text("--cluster", "NAME", "The cluster's name (default: default)."))
-                .addOption(text("--key-file", "FILE", Keys.HELP))
-                .addOption(text(
-                        "--bind", "ADDRESS[:PORT]", "Where other members reach this one (default: 127.0.0.1:7946)."))
-                .addOption(OptionSpec.builder("--join")
-                        .type(List.class)
-                        .auxiliaryTypes(String.class)
-                        .paramLabel("HOST[:PORT],...")
-                        .splitRegex(",")
-                        .hideParamSyntax(true)
-                        .description("Members to join. Their port is that of --bind unless you name it.")
-                        .build())
-                .addOption(text("--http", "ADDRESS:PORT", "Where programs ask by HTTP (default: 127.0.0.1:8500)."))
-                .addOption(text("--dns", "ADDRESS:PORT", "Where programs ask by DNS (default: 127.0.0.1:8600)."))
-                .addOption(OptionSpec.builder("--config")
-                        .type(Path.class)
-                        .paramLabel("FILE")
-                        .description("A file with settings, in HOCON or JSON.")
-                        .build())
-                .addOption(OptionSpec.builder("--print-config")
-                        .description("Show every setting and where its value comes from, and end.")
-                        .build());
-    }
+    @Option(
+            names = "--bind",
+            paramLabel = "ADDRESS[:PORT]",
+            description = "The gossip address, UDP and TCP (default: 127.0.0.1:7946).")
+    private @Nullable String bind;
 
-    private static OptionSpec text(String name, String label, String description) {
-        return OptionSpec.builder(name)
-                .type(String.class)
-                .paramLabel(label)
-                .description(description)
-                .build();
-    }
+    @Option(
+            names = "--join",
+            paramLabel = "HOST[:PORT],...",
+            split = ",",
+            hideParamSyntax = true,
+            description = "Seeds to join. The port defaults to that of --bind.")
+    private @Nullable List<String> seeds;
+
+    @Option(names = "--http", paramLabel = "ADDRESS:PORT", description = "The HTTP address (default: 127.0.0.1:8500).")
+    private @Nullable String httpAddress;
+
+    @Option(names = "--dns", paramLabel = "ADDRESS:PORT", description = "The DNS address (default: 127.0.0.1:8600).")
+    private @Nullable String dnsAddress;
+
+    @Option(names = "--config", paramLabel = "FILE", description = "A configuration file, in HOCON or JSON.")
+    private @Nullable Path configFile;
+
+    @Option(names = "--print-config", description = "Print every setting with its value and source, and exit.")
+    private boolean printConfig;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        ParseResult given = spec.commandLine().getParseResult();
-        Output output = new Output(given);
-        Map<String, Object> options = new HashMap<>();
-        SETTINGS.forEach((option, setting) -> {
-            if (given.hasMatchedOption(option)) options.put(setting, given.matchedOptionValue(option, ""));
-        });
-        String keyFile = given.matchedOptionValue("--key-file", null);
-        if (keyFile != null)
-            options.put(
-                    "key",
-                    Base64.getEncoder()
-                            .encodeToString(
-                                    new Keys(Path.of(keyFile)).all(output).getFirst()));
-        Path config = given.matchedOptionValue("--config", null);
-        Supplier<Settings> sources = () -> Settings.of(options, config, System.getenv());
-        Settings settings = output.checked(sources);
-        if (given.hasMatchedOption("--print-config")) {
-            Map<String, Settings.Source> all = settings.sources();
-            List<List<String>> rows = all.entrySet().stream()
-                    .map(each -> List.of(
-                            each.getKey(),
-                            String.valueOf(each.getValue().value()),
-                            each.getValue().from()))
-                    .toList();
-            Page page = new Page("The settings of the agent");
-            return output.show(all, page.table("Settings", List.of("name", "value", "from"), rows), true);
-        }
+        Map<String, Object> overrides = overrides();
+        Supplier<Settings> loader = () -> Settings.of(overrides, configFile, System.getenv());
+        Settings settings = output.checked(loader);
+        if (printConfig) return print(settings);
+
         Agent agent = output.checked(() -> Agent.start(settings));
-        AgentProcess.serve(agent, settings, sources, output);
+        Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
+        Signals.on("HUP", () -> reload(agent, settings, loader));
+        output.print(agent.started(), new Page(agent.started().sentence()));
+        agent.awaitTermination();
         return ExitCode.DONE;
+    }
+
+    /** Returns the settings given on the command line, by their name in the configuration file. */
+    private Map<String, Object> overrides() throws IOException {
+        Map<String, Object> overrides = new HashMap<>();
+        if (name != null) overrides.put("name", name);
+        if (cluster != null) overrides.put("cluster", cluster);
+        if (bind != null) overrides.put("bind", bind);
+        if (seeds != null) overrides.put("join", seeds);
+        if (httpAddress != null) overrides.put("http.address", httpAddress);
+        if (dnsAddress != null) overrides.put("dns.address", dnsAddress);
+        if (keyFile != null)
+            overrides.put("key", Base64.getEncoder().encodeToString(new Keys(keyFile).all(output).getFirst()));
+        return overrides;
+    }
+
+    private int print(Settings settings) {
+        Map<String, Settings.Source> sources = settings.sources();
+        List<List<String>> rows = sources.entrySet().stream()
+                .map(entry -> List.of(
+                        entry.getKey(),
+                        String.valueOf(entry.getValue().value()),
+                        entry.getValue().from()))
+                .toList();
+        output.print(sources, new Page("Agent settings").table("Settings", List.of("name", "value", "from"), rows));
+        return ExitCode.DONE;
+    }
+
+    private void reload(Agent agent, Settings initial, Supplier<Settings> loader) {
+        try {
+            Settings settings = loader.get();
+            agent.reload(settings);
+            List<String> needRestart = settings.changedSince(initial);
+            output.printLine("configuration reloaded"
+                    + (needRestart.isEmpty() ? "" : "; restart the agent to change " + String.join(", ", needRestart)));
+        } catch (RuntimeException e) {
+            output.complain("grapevine agent: reload failed, keeping the previous configuration: " + e.getMessage());
+        }
     }
 }

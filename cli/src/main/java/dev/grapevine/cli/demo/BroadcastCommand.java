@@ -18,11 +18,11 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         exitCodeList = {"0:the guarantee held", "1:it did not", "2:wrong usage"},
         footer = {
-            "  ./grapevine demo broadcast",
-            "  ./grapevine demo broadcast --nodes 50 --guarantee ordered --loss 5% --kill 3 --report tree.html",
-            "  ./grapevine demo broadcast --guarantee best-effort --coverage 99.9% --budget 200KB/s --loss 5%",
-            "  ./grapevine demo broadcast --nodes 200 --partial",
-            "  ./grapevine demo broadcast --nodes 20 --size 1MB --messages 50 --senders 5 --json"
+            "  grapevine demo broadcast",
+            "  grapevine demo broadcast --nodes 50 --guarantee ordered --loss 5% --kill 3 --report tree.html",
+            "  grapevine demo broadcast --guarantee best-effort --coverage 99.9% --budget 200KB/s --loss 5%",
+            "  grapevine demo broadcast --nodes 200 --partial",
+            "  grapevine demo broadcast --nodes 20 --size 1MB --messages 50 --senders 5 --json"
         })
 public final class BroadcastCommand implements Callable<Integer> {
     private static final int MOST_DELIVERIES = 50_000_000;

@@ -51,10 +51,10 @@ import picocli.CommandLine.TypeConversionException;
             "2:wrong usage"
         },
         footer = {
-            "  ./grapevine demo",
-            "  ./grapevine demo --nodes 100 --exchange pull --loss 20%",
-            "  ./grapevine demo --nodes 20 --kill 2",
-            "  ./grapevine demo --nodes 1000 --json"
+            "  grapevine demo",
+            "  grapevine demo --nodes 100 --exchange pull --loss 20%",
+            "  grapevine demo --nodes 20 --kill 2",
+            "  grapevine demo --nodes 1000 --json"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int MOST_NODES = 5_000; // two sockets each; a process may have some tens of thousands

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
         description = "Real nodes write to replicated state despite loss and a partition, and agree once it heals.",
         mixinStandardHelpOptions = true,
         exitCodeList = {"0:all nodes have the same state, and know it", "1:they do not", "2:wrong usage"},
-        footer = {"  ./grapevine demo state", "  ./grapevine demo state --nodes 30 --loss 20% --json"})
+        footer = {"  grapevine demo state", "  grapevine demo state --nodes 30 --loss 20% --json"})
 public final class StateDemo implements Callable<Integer> {
     private static final int ROUNDS = 12;
     private static final int CUT_ROUND = 4; // the partition lasts from this round to the last

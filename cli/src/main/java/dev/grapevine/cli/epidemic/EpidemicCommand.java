@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
         description = "Simulate epidemics among 1 to 1e9 nodes and compare them with theory.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine sim epidemic --nodes 1e6 --runs 100",
-            "  ./grapevine sim epidemic --nodes 1e8 --exchange push --json",
-            "  ./grapevine sim epidemic --nodes 1000 --rumor feedback-counter:3 --runs 2000",
-            "  ./grapevine sim epidemic --nodes 1e5 --overlay regular:5 --crash 30% --report out.html"
+            "  grapevine sim epidemic --nodes 1e6 --runs 100",
+            "  grapevine sim epidemic --nodes 1e8 --exchange push --json",
+            "  grapevine sim epidemic --nodes 1000 --rumor feedback-counter:3 --runs 2000",
+            "  grapevine sim epidemic --nodes 1e5 --overlay regular:5 --crash 30% --report out.html"
         })
 public final class EpidemicCommand implements Callable<Integer> {
     @Mixin

@@ -85,7 +85,7 @@ final class EpidemicOptions {
 
     /** The command line that repeats this run. */
     String again(long seed) {
-        StringBuilder line = new StringBuilder("./grapevine sim epidemic --nodes " + nodes);
+        StringBuilder line = new StringBuilder("grapevine sim epidemic --nodes " + nodes);
         add(line, "--exchange", exchange);
         add(line, "--fanout", fanout);
         if (loss > 0) add(line, "--loss", loss);

@@ -33,11 +33,11 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Clusters up to 1000 nodes, in less than a minute",
-            "  ./grapevine sim verify --quick",
+            "  grapevine sim verify --quick",
             "  # All figures, up to 1e8 nodes, in some minutes",
-            "  ./grapevine sim verify",
+            "  grapevine sim verify",
             "  # Lifeguard's whole sweep, in hours",
-            "  ./grapevine sim verify --only lifeguard --cells 432 --runs 10"
+            "  grapevine sim verify --only lifeguard --cells 432 --runs 10"
         })
 public final class VerifyCommand implements Callable<Integer> {
     private static final List<String> PARTS = List.of("epidemics", "swim", "lifeguard");

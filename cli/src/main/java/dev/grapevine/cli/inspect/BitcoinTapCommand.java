@@ -21,13 +21,13 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # News as it arrives, until Ctrl-C",
-            "  ./grapevine tap bitcoin 10.0.0.5",
+            "  grapevine tap bitcoin 10.0.0.5",
             "  # Visit every node that others name, five a second",
-            "  ./grapevine tap bitcoin 10.0.0.5 --map",
+            "  grapevine tap bitcoin 10.0.0.5 --map",
             "  # In a browser",
-            "  ./grapevine tap bitcoin 10.0.0.5 --http 127.0.0.1:8501",
+            "  grapevine tap bitcoin 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine tap bitcoin 127.0.0.1 --network regtest --once --json"
+            "  grapevine tap bitcoin 127.0.0.1 --network regtest --once --json"
         })
 public final class BitcoinTapCommand implements Callable<Integer> {
     @Parameters(

@@ -25,9 +25,9 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
-            "  ./grapevine tap cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
+            "  grapevine tap cassandra 10.0.0.5 --cluster 'Test Cluster'",
+            "  grapevine tap cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
+            "  grapevine tap cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
 public final class CassandraTapCommand implements Callable<Integer> {
     private static final int PORT = 7000;

@@ -16,8 +16,8 @@ import picocli.CommandLine.Mixin;
         description = "List the members that a running node knows.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine members --at 10.0.0.5:7946",
-            "  ./grapevine members --at orders-0 --cluster shop --key-file shop.key --json"
+            "  grapevine members --at 10.0.0.5:7946",
+            "  grapevine members --at orders-0 --cluster shop --key-file shop.key --json"
         })
 public final class MembersCommand implements Callable<Integer> {
     @Mixin

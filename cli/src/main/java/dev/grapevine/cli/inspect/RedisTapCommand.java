@@ -23,13 +23,13 @@ import redis.clients.jedis.HostAndPort;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine tap redis 10.0.0.5",
+            "  grapevine tap redis 10.0.0.5",
             "  # The same from inside, with events as they happen",
-            "  ./grapevine tap redis 10.0.0.5 --join",
+            "  grapevine tap redis 10.0.0.5 --join",
             "  # In a browser",
-            "  ./grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
+            "  grapevine tap redis 10.0.0.5 --join --http 127.0.0.1:8501",
             "  # For a program",
-            "  REDISCLI_AUTH=secret ./grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
+            "  REDISCLI_AUTH=secret grapevine tap redis 10.0.0.5 --user admin --tls --once --json"
         })
 public final class RedisTapCommand implements Callable<Integer> {
     private static final int PORT = 6379;

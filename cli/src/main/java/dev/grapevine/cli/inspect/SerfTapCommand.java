@@ -26,11 +26,11 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine tap serf 10.0.0.5",
+            "  grapevine tap serf 10.0.0.5",
             "  # The same in a browser, with round trips",
-            "  ./grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  grapevine tap serf 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine tap serf 10.0.0.5 --once --json | jq .views"
+            "  grapevine tap serf 10.0.0.5 --once --json | jq .views"
         })
 public final class SerfTapCommand implements Callable<Integer> {
     private static final int PORT = 7946;

@@ -19,8 +19,8 @@ import picocli.CommandLine.Mixin;
         description = "Show what a running node does: its counters, and how fast they grow.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine top --at 10.0.0.5:7946",
-            "  ./grapevine top --at 10.0.0.5:7946 --every 10s --times 6 --json"
+            "  grapevine top --at 10.0.0.5:7946",
+            "  grapevine top --at 10.0.0.5:7946 --every 10s --times 6 --json"
         })
 public final class TopCommand implements Callable<Integer> {
     @Mixin

@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         description = "Print each member that joins, leaves, fails or returns, as a running node sees it.",
         mixinStandardHelpOptions = true,
-        footer = {"  ./grapevine watch --at 10.0.0.5:7946", "  ./grapevine watch --at 10.0.0.5:7946 --json"})
+        footer = {"  grapevine watch --at 10.0.0.5:7946", "  grapevine watch --at 10.0.0.5:7946 --json"})
 public final class WatchCommand implements Callable<Integer> {
     private static final String FORGOTTEN = "forgotten";
     private static final int REPORTED = 1_000; // the latest changes

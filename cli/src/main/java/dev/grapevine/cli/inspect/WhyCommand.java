@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         description = "Show the evidence for a member's status: who found it alive, suspect or failed, and how.",
         mixinStandardHelpOptions = true,
-        footer = "  ./grapevine why orders-2 --at 10.0.0.5:7946")
+        footer = "  grapevine why orders-2 --at 10.0.0.5:7946")
 public final class WhyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "MEMBER", description = "The member's name.")
     private String member = "";

@@ -27,7 +27,7 @@ public final class Keys {
     /** For {@code @Mixin}. */
     public Keys() {}
 
-    /** For a command without annotations. */
+    /** Reads the keys from one file. */
     public Keys(Path file) {
         files.add(file);
     }

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -25,38 +26,27 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The options that all commands share, and the methods that show progress and results. */
 public class Output {
-    private static final String JSON = "Print one JSON document instead of text.";
-    private static final String NO_COLOR = "Print no colors, even on a terminal.";
     private static final String PAINT =
             "\u001b\\[(?:[012]|38;5;(?:28|130|196))m"; // what paint() writes; others can hide text
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
 
-    @Option(names = "--json", description = JSON)
+    @Option(names = "--json", description = "Print one JSON document instead of text.")
     private boolean json;
 
-    @Option(names = "--no-color", description = NO_COLOR)
+    @Option(names = "--no-color", description = "Print no colors, even on a terminal.")
     private boolean noColor;
 
     private @Nullable Path report;
     private @Nullable Screen screen;
 
-    /** For {@code @Mixin}. */
-    public Output() {}
-
-    /** For a command without annotations, which has the {@link #options}. */
-    public Output(ParseResult given) {
-        spec = given.commandSpec();
-        json = given.hasMatchedOption("--json");
-        noColor = given.hasMatchedOption("--no-color");
-    }
-
-    /** The options for {@link #Output(ParseResult)}: those of this class, without {@code --report}. */
-    public static List<OptionSpec> options() {
-        return List.of(
-                OptionSpec.builder("--json").description(JSON).build(),
-                OptionSpec.builder("--no-color").description(NO_COLOR).build());
+    /** Removes {@code --report} from a command that has no result to report. */
+    public static final class WithoutReport implements IModelTransformer {
+        @Override
+        public CommandSpec transform(CommandSpec command) {
+            return command.remove(command.findOption("--report"));
+        }
     }
 
     /** The same with a seed, for commands that use random numbers. */

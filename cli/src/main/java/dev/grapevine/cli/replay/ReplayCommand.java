@@ -33,13 +33,13 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "  # Make recordings",
-            "  ./grapevine demo --kill 1 --record rec",
+            "  grapevine demo --kill 1 --record rec",
             "  # All of one node",
-            "  ./grapevine replay rec/node-0-*",
+            "  grapevine replay rec/node-0-*",
             "  # To the first failure, with the reasons",
-            "  ./grapevine replay rec/node-0-* --break failed",
+            "  grapevine replay rec/node-0-* --break failed",
             "  # All nodes together, after half a second",
-            "  ./grapevine replay rec --until 500ms"
+            "  grapevine replay rec --until 500ms"
         })
 public final class ReplayCommand implements Callable<Integer> {
     @Parameters(

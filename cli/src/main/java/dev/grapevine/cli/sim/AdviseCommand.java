@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
         },
         mixinStandardHelpOptions = true,
         exitCodeList = {"0:a profile suits", "1:none keeps the budget, or nothing is known", "2:wrong usage"},
-        footer = {"  ./grapevine advise --nodes 2000 --loss 1% --pauses 1s --budget 2KB/s"})
+        footer = {"  grapevine advise --nodes 2000 --loss 1% --pauses 1s --budget 2KB/s"})
 public final class AdviseCommand implements Callable<Integer> {
     private static final String TABLE = "profiles";
     private static final double UNCOVERED = 1e9;

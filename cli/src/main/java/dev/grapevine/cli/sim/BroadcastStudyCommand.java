@@ -26,15 +26,15 @@ import picocli.CommandLine.Option;
         exitCodeList = {"0:every figure is as expected", "1:one is not", "2:wrong usage"},
         footer = {
             "  # A thousand nodes, in a minute",
-            "  ./grapevine sim broadcast --nodes 1000",
+            "  grapevine sim broadcast --nodes 1000",
             "  # The papers' 10,000 nodes, in some minutes",
-            "  ./grapevine sim broadcast",
+            "  grapevine sim broadcast",
             "  # One part alone",
-            "  ./grapevine sim broadcast --only crashes --crash 70%,80%,90% --nodes 2000",
+            "  grapevine sim broadcast --only crashes --crash 70%,80%,90% --nodes 2000",
             "  # Partial views alone, 90 % of which stop",
-            "  ./grapevine sim broadcast --only views --nodes 100000",
+            "  grapevine sim broadcast --only views --nodes 100000",
             "  # 10,000 messages a second to 50 nodes",
-            "  ./grapevine sim broadcast --only storm"
+            "  grapevine sim broadcast --only storm"
         })
 public final class BroadcastStudyCommand implements Callable<Integer> {
     private static final List<String> PARTS = List.of("ways", "crashes", "partition", "storm", "views");

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
         name = "hunt",
         description = "Look for a seed that breaks a rule, make its run small, and print how to replay it.",
         mixinStandardHelpOptions = true,
-        footer = {"  ./grapevine sim hunt swarm --seeds 1000", ScenarioOptions.LIST})
+        footer = {"  grapevine sim hunt swarm --seeds 1000", ScenarioOptions.LIST})
 public final class HuntCommand implements Callable<Integer> {
     @Mixin
     private ScenarioOptions options = new ScenarioOptions();

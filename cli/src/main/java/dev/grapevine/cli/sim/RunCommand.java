@@ -24,8 +24,8 @@ import picocli.CommandLine.Mixin;
         description = "Run a scenario on virtual time and measure it.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine sim run crash-ten --seed 7",
-            "  ./grapevine sim run swarm --set network.loss=0.2 --json",
+            "  grapevine sim run crash-ten --seed 7",
+            "  grapevine sim run swarm --set network.loss=0.2 --json",
             ScenarioOptions.LIST
         })
 public final class RunCommand implements Callable<Integer> {

@@ -41,7 +41,7 @@ public final class ScenarioOptions {
 
     /** The command line that repeats this run. */
     static String replay(String scenario, long seed, Map<String, String> settings) {
-        StringBuilder line = new StringBuilder("./grapevine sim run " + scenario + " --seed " + seed);
+        StringBuilder line = new StringBuilder("grapevine sim run " + scenario + " --seed " + seed);
         settings.forEach((key, value) ->
                 line.append(key.equals("nodes") ? " --nodes " + value : " --set '" + key + "=" + value + "'"));
         return line.toString();

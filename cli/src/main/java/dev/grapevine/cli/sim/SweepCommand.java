@@ -30,9 +30,9 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # What the probe interval and the suspicion time of the lan profile buy and cost",
-            "  ./grapevine sim sweep lan --report lan.html",
+            "  grapevine sim sweep lan --report lan.html",
             "  # Your own, as docs/sweeps.md explains",
-            "  ./grapevine sim sweep my.conf"
+            "  grapevine sim sweep my.conf"
         })
 public final class SweepCommand implements Callable<Integer> {
     private static final String SUFFIX = ".csv";

@@ -37,8 +37,8 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine demo --kill 1 --record rec",
-            "  ./grapevine sim what-if rec --nodes x10 --set probe.interval=2s"
+            "  grapevine demo --kill 1 --record rec",
+            "  grapevine sim what-if rec --nodes x10 --set probe.interval=2s"
         })
 public final class WhatIfCommand implements Callable<Integer> {
     @Parameters(paramLabel = "RECORDING", description = "The directory with the recordings of all nodes.")

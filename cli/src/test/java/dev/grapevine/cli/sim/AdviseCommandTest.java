@@ -17,7 +17,7 @@ class AdviseCommandTest {
                 "--nodes 80 --budget 0.2KB/s                       | 0 | Use the profile wan",
                 "--nodes 80 --pauses 5s                            | 0 | Use the profile wan",
                 "--nodes 2000 --budget 1B/s                        | 1 | No profile keeps the budget",
-                "--nodes 50000                                     | 1 | Simulate yours: ./grapevine sim run plan --seed 1"
+                "--nodes 50000                                     | 1 | Simulate yours: grapevine sim run plan --seed 1"
             })
     void theAnswerComesFromTheTable(String options, int code, String said) {
         StringWriter out = new StringWriter();

@@ -142,7 +142,7 @@ class ScenarioCommandTest {
     void aBrokenRuleFailsAndIsNamed() throws IOException {
         assertThat(run("run", file(SMALL), "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("BROKEN converged-within", "Again: ./grapevine sim run");
+        assertThat(out.toString()).contains("BROKEN converged-within", "Again: grapevine sim run");
     }
 
     @Test
@@ -159,7 +159,7 @@ class ScenarioCommandTest {
         assertThat(again).contains("--seed 1", "--nodes", "without=");
         // The command that was printed breaks the same rule.
         List<String> words = new ArrayList<>(
-                List.of(again.substring("Again: ./grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
+                List.of(again.substring("Again: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
         words.set(0, "run");
         words.add(1, source);
         words.replaceAll(word -> word.replace("'", ""));

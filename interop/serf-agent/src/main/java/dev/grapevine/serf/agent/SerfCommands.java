@@ -12,8 +12,9 @@ import picocli.CommandLine.Unmatched;
 
 /** Lists {@code serf} among the commands of {@code grapevine}. {@link SerfMain} reads everything after it. */
 @Command(
+        name = SerfCommands.NAME,
         description = "Speak Serf: an agent and client commands like those of the program 'serf'.",
-        footer = "  ./grapevine serf --help")
+        footer = "  grapevine serf --help")
 public final class SerfCommands implements Callable<Integer> {
     public static final String NAME = "serf";
 
