@@ -11,6 +11,7 @@ import picocli.CommandLine.Spec;
 
 /** Makes a key for a cluster. */
 @Command(
+        name = "keygen",
         description = "Make a key for a cluster: 32 random bytes in Base64. All its nodes need the same.",
         mixinStandardHelpOptions = true,
         footer = "  export GRAPEVINE_KEY=$(grapevine keygen)")

@@ -2,8 +2,8 @@ package dev.grapevine.cli;
 
 import dev.grapevine.cli.agent.AgentCommand;
 import dev.grapevine.cli.demo.DemoCommand;
+import dev.grapevine.cli.inspect.InspectCommand;
 import dev.grapevine.cli.inspect.MembersCommand;
-import dev.grapevine.cli.inspect.TapCommand;
 import dev.grapevine.cli.inspect.TopCommand;
 import dev.grapevine.cli.inspect.WatchCommand;
 import dev.grapevine.cli.inspect.WhyCommand;
@@ -13,17 +13,14 @@ import dev.grapevine.cli.sim.AdviseCommand;
 import dev.grapevine.cli.sim.ScenarioOptions;
 import dev.grapevine.core.Exchange;
 import dev.grapevine.core.Version;
-import dev.grapevine.serf.agent.SerfCommands;
 import dev.grapevine.serf.agent.SerfMain;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -32,7 +29,6 @@ import picocli.CommandLine.Help.Ansi.Style;
 import picocli.CommandLine.Help.ColorScheme;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.IVersionProvider;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 
@@ -53,9 +49,9 @@ import picocli.CommandLine.ParameterException;
             WhyCommand.class,
             TopCommand.class,
             WatchCommand.class,
-            TapCommand.class,
+            InspectCommand.class,
             KeygenCommand.class,
-            SerfCommands.class,
+            SerfCommand.class,
             DemoCommand.class,
             SimCommand.class,
             AdviseCommand.class,
@@ -90,7 +86,7 @@ public final class Main {
      */
     public static void main(String[] args) {
         // serf reads its command line as Go programs do, so picocli only lists it.
-        if (args.length > 0 && args[0].equals(SerfCommands.NAME)) {
+        if (args.length > 0 && args[0].equals(SerfCommand.NAME)) {
             SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));
             return;
         }

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
 
 /** The parent of all simulation commands. */
 @Command(
+        name = "sim",
         description = "Simulate clusters and epidemics on virtual time, from a seed.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",

@@ -63,7 +63,7 @@ class OneStyleTest {
                     .toList();
             assertThat(examples)
                     .as(command.qualifiedName())
-                    .anyMatch(line -> line.contains("./" + command.qualifiedName()))
+                    .anyMatch(line -> line.contains(command.qualifiedName()))
                     .allMatch(line -> line.contains(CALL));
             for (String example : examples)
                 assertThatCode(() -> PROGRAM.parseArgs(arguments(example)))

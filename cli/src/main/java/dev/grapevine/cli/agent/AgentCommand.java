@@ -13,7 +13,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +99,10 @@ public final class AgentCommand implements Callable<Integer> {
         if (httpAddress != null) overrides.put("http.address", httpAddress);
         if (dnsAddress != null) overrides.put("dns.address", dnsAddress);
         if (keyFile != null)
-            overrides.put("key", Base64.getEncoder().encodeToString(new Keys(keyFile).all(output).getFirst()));
+            overrides.put(
+                    "key",
+                    Base64.getEncoder()
+                            .encodeToString(new Keys(keyFile).all(output).getFirst()));
         return overrides;
     }
 

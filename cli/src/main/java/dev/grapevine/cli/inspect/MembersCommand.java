@@ -13,6 +13,7 @@ import picocli.CommandLine.Mixin;
 
 /** {@code grapevine members}. */
 @Command(
+        name = "members",
         description = "List the members that a running node knows.",
         mixinStandardHelpOptions = true,
         footer = {

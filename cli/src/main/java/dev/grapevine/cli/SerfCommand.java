@@ -1,5 +1,6 @@
-package dev.grapevine.serf.agent;
+package dev.grapevine.cli;
 
+import dev.grapevine.serf.agent.SerfMain;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,12 +11,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
 
-/** Lists {@code serf} among the commands of {@code grapevine}. {@link SerfMain} reads everything after it. */
+/** Lists {@code serf} among the commands of {@code grapevine}. {@link SerfMain} parses the remaining arguments. */
 @Command(
-        name = SerfCommands.NAME,
-        description = "Speak Serf: an agent and client commands like those of the program 'serf'.",
+        name = SerfCommand.NAME,
+        description = "Run a drop-in replacement for the serf program: its agent and client commands.",
         footer = "  grapevine serf --help")
-public final class SerfCommands implements Callable<Integer> {
+public final class SerfCommand implements Callable<Integer> {
     public static final String NAME = "serf";
 
     @Spec
@@ -25,7 +26,7 @@ public final class SerfCommands implements Callable<Integer> {
     private List<String> args = new ArrayList<>();
 
     /** For picocli. */
-    public SerfCommands() {}
+    public SerfCommand() {}
 
     @Override
     public Integer call() {
