@@ -15,14 +15,12 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -216,9 +214,9 @@ public final class Agent implements AutoCloseable {
         return dnsPort;
     }
 
-    /** Returns whether the agent has ended within that time. */
-    public boolean awaitEnd(Duration time) throws InterruptedException {
-        return ended.await(time.toNanos(), TimeUnit.NANOSECONDS);
+    /** Blocks until the agent is closed. */
+    public void awaitTermination() throws InterruptedException {
+        ended.await();
     }
 
     @Override

@@ -42,6 +42,7 @@ import picocli.CommandLine.TypeConversionException;
  * other threads; what they change is guarded by this object.
  */
 @Command(
+        name = "demo",
         description = "Start real nodes on loopback, let a rumor spread, and show how.",
         mixinStandardHelpOptions = true,
         subcommands = {StateDemo.class, BroadcastCommand.class},
@@ -51,10 +52,10 @@ import picocli.CommandLine.TypeConversionException;
             "2:wrong usage"
         },
         footer = {
-            "  ./grapevine demo",
-            "  ./grapevine demo --nodes 100 --exchange pull --loss 20%",
-            "  ./grapevine demo --nodes 20 --kill 2",
-            "  ./grapevine demo --nodes 1000 --json"
+            "  grapevine demo",
+            "  grapevine demo --nodes 100 --exchange pull --loss 20%",
+            "  grapevine demo --nodes 20 --kill 2",
+            "  grapevine demo --nodes 1000 --json"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int MOST_NODES = 5_000; // two sockets each; a process may have some tens of thousands

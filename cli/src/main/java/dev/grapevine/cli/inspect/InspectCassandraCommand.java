@@ -25,9 +25,9 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine inspect cassandra 10.0.0.5 --cluster 'Test Cluster'",
-            "  ./grapevine inspect cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
-            "  ./grapevine inspect cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
+            "  grapevine inspect cassandra 10.0.0.5 --cluster 'Test Cluster'",
+            "  grapevine inspect cassandra 10.0.0.5 --cluster prod --http 127.0.0.1:8501",
+            "  grapevine inspect cassandra 10.0.0.5 --cluster prod --bind 10.0.0.9:7099 --once --json"
         })
 public final class InspectCassandraCommand implements Callable<Integer> {
     private static final int PORT = 7000;

@@ -26,11 +26,11 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine inspect serf 10.0.0.5",
+            "  grapevine inspect serf 10.0.0.5",
             "  # The same in a browser, with round trips",
-            "  ./grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine inspect serf 10.0.0.5 --once --json | jq .views"
+            "  grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
 public final class InspectSerfCommand implements Callable<Integer> {
     private static final int PORT = 7946;

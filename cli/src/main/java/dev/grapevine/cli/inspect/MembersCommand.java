@@ -13,11 +13,12 @@ import picocli.CommandLine.Mixin;
 
 /** {@code grapevine members}. */
 @Command(
+        name = "members",
         description = "List the members that a running node knows.",
         mixinStandardHelpOptions = true,
         footer = {
-            "  ./grapevine members --at 10.0.0.5:7946",
-            "  ./grapevine members --at orders-0 --cluster shop --key-file shop.key --json"
+            "  grapevine members --at 10.0.0.5:7946",
+            "  grapevine members --at orders-0 --cluster shop --key-file shop.key --json"
         })
 public final class MembersCommand implements Callable<Integer> {
     @Mixin
