@@ -24,7 +24,6 @@ import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.topic.TopicAim;
 import dev.grapevine.wire.KeyRing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -302,19 +301,6 @@ public final class Builder {
     }
 
     /**
-     * Limits the bytes that this node sends for topics, and sets the share of members that should receive each {@link
-     * dev.grapevine.core.Guarantee#BEST_EFFORT} message. The node announces such messages to as many neighbours as the
-     * present network requires.
-     *
-     * @param bytesPerSecond {@code >= 1024}; {@link Long#MAX_VALUE} for no limit
-     * @param coverage share of the members, {@code 0.5..0.999999}; 0 for as many as possible
-     */
-    public Builder topicAim(long bytesPerSecond, double coverage) {
-        this.parts = parts.withTopics(new TopicAim(bytesPerSecond, coverage));
-        return this;
-    }
-
-    /**
      * Refuses the questions of tools such as {@code grapevine members --at}. By default the node answers whoever has the
      * cluster's key, and in a cluster without a key whoever can connect to it.
      */
@@ -338,15 +324,6 @@ public final class Builder {
      */
     public Builder record(Path directory, long maxBytes) {
         this.recording = RecorderSettings.in(directory).withRingBytes(maxBytes);
-        return this;
-    }
-
-    /**
-     * Records like {@link #record(Path)}, but only the lengths of packets and payloads. Such a recording can be read
-     * but not replayed.
-     */
-    public Builder recordLengths(Path directory) {
-        this.recording = RecorderSettings.in(directory).withoutPayloads();
         return this;
     }
 

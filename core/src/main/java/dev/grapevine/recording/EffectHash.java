@@ -10,13 +10,8 @@ import java.nio.ByteBuffer;
  * a record of plain values, only the class and what precedes the other value count. Not thread-safe.
  */
 public final class EffectHash {
-    private final ValueWriter values;
+    private final ValueWriter values = new ValueWriter();
     private final Fields written = Fields.growingWriter();
-
-    /** @param redacting whether only the lengths of payloads in events and answers count */
-    public EffectHash(boolean redacting) {
-        values = new ValueWriter(redacting);
-    }
 
     /** The hash of an effect. Does not move its buffers. */
     public long of(Effect effect) {

@@ -16,8 +16,6 @@ public sealed interface Entry {
      * @param firstInput number of the first input in this segment
      * @param startEpochMillis the wall clock when the machine was created, milliseconds since 1970
      * @param seed of the machine's random generator, L64X128MixRandom
-     * @param redacted whether only the lengths of datagrams, stream bytes and payloads were recorded. Such a recording
-     *     can be read but not replayed
      * @param settings the machine's settings, see {@link EntryDecoder#settings}
      */
     record Header(
@@ -28,10 +26,9 @@ public sealed interface Entry {
             long firstInput,
             long startEpochMillis,
             long seed,
-            boolean redacted,
             byte[] settings)
             implements Entry {
-        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, false, new byte[0]);
+        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, new byte[0]);
 
         Header visitFields(Fields f) {
             return new Header(
@@ -42,7 +39,6 @@ public sealed interface Entry {
                     f.varint(firstInput),
                     f.varint(startEpochMillis),
                     f.i64(seed),
-                    f.flag(redacted),
                     f.bytes(settings, EntryEncoder.MAX_BYTES));
         }
     }

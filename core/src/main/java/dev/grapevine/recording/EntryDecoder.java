@@ -14,13 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads one segment of a recording, record by record. It checks every length before it allocates memory. */
 public final class EntryDecoder {
-    private static final int MOST_ZEROS = 1 << 20; // in one datagram or stream piece of a redacted recording
 
     private final ByteBuffer segment;
     private final String place;
     private final ValueReader values;
     private final CRC32C crc = new CRC32C();
-    private boolean redacted;
     private int offset;
     private int tornBytes;
     private ByteBuffer found = ByteBuffer.allocate(0);
@@ -143,7 +141,6 @@ public final class EntryDecoder {
             }
         };
         if (from.hasRemaining()) throw new RecordingException("a record is longer than what it holds");
-        if (entry instanceof Entry.Header header) redacted = header.redacted();
         return entry;
     }
 
@@ -174,7 +171,6 @@ public final class EntryDecoder {
     }
 
     private ByteBuffer bytes(ByteBuffer from) {
-        if (redacted) return ByteBuffer.allocate((int) Wire.varint(from, MOST_ZEROS));
         int length = (int) Wire.varint(from, from.remaining());
         Wire.require(from, length);
         ByteBuffer bytes = from.slice(from.position(), length);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EntryEncoder {
     /** The first eight bytes of every segment: a name and the version of the format. */
-    public static final long MAGIC = 0x4752_4156_5245_4301L; // "GRAVREC", 1
+    public static final long MAGIC = 0x4752_4156_5245_4302L; // "GRAVREC", 2
 
     /** Most bytes of one record's body: 16 MiB less one. */
     public static final int MAX_BYTES = (1 << 24) - 1;
@@ -43,19 +43,8 @@ public final class EntryEncoder {
 
     private final Fields out = Fields.growingWriter();
     private final CRC32C crc = new CRC32C();
-    private final ValueWriter values;
-    private final EffectHash hash;
-    private final boolean redacting;
-
-    /**
-     * @param redacting whether to write only the lengths of datagrams, stream bytes and {@code byte[]} values of
-     *     commands
-     */
-    public EntryEncoder(boolean redacting) {
-        this.redacting = redacting;
-        values = new ValueWriter(redacting);
-        hash = new EffectHash(redacting);
-    }
+    private final ValueWriter values = new ValueWriter();
+    private final EffectHash hash = new EffectHash();
 
     /**
      * Encodes a machine's settings: a record of numbers, texts, lists and other such records. Keys become fingerprints.
@@ -65,7 +54,7 @@ public final class EntryEncoder {
     public static byte[] settings(Record settings) {
         Fields out = Fields.growingWriter();
         try {
-            new ValueWriter(false).write(settings, out);
+            new ValueWriter().write(settings, out);
         } catch (UnsupportedValueException unknown) {
             throw new IllegalArgumentException("settings cannot be recorded: " + unknown.getMessage(), unknown);
         }
@@ -107,7 +96,7 @@ public final class EntryEncoder {
 
     private void content(ByteBuffer bytes) {
         out.varint(bytes.remaining(), 0, MAX_BYTES);
-        if (!redacting) out.copyRemaining(bytes);
+        out.copyRemaining(bytes);
     }
 
     private void command(long id, Command command, long nowNanos) {

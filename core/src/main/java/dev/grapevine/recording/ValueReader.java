@@ -66,7 +66,6 @@ final class ValueReader {
             case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), boxed(raw));
             case ValueWriter.TEXT -> Wire.string(from, from.remaining());
             case ValueWriter.BYTES -> Wire.bytes(from, from.remaining());
-            case ValueWriter.ZEROS -> new byte[(int) Wire.varint(from, EntryEncoder.MAX_BYTES)];
             case ValueWriter.LIST -> list(from, type, raw, depth);
             case ValueWriter.MAP -> map(from, type, raw, depth);
             case ValueWriter.ENUM -> constant(Wire.string(from, ValueWriter.MAX_NAME), raw);

@@ -46,18 +46,11 @@ final class ValueWriter {
     static final int KEY_RING = 14;
     static final int SECRET = 15;
     static final int DURATION = 16;
-    static final int ZEROS = 17;
 
     static final int MAX_NAME = 1024;
     static final int MAX_DEPTH = 32;
 
     private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
-    private final boolean redacting;
-
-    /** @param redacting whether {@code byte[]} values are written as zeros of the same length */
-    ValueWriter(boolean redacting) {
-        this.redacting = redacting;
-    }
 
     /**
      * Writes {@code value}.
@@ -82,7 +75,6 @@ final class ValueWriter {
             case Float number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
             case String text when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("half a character");
             case String text -> tagged(TEXT, to).string(text, 0, EntryEncoder.MAX_BYTES);
-            case byte[] bytes when redacting -> tagged(ZEROS, to).varint(bytes.length);
             case byte[] bytes -> tagged(BYTES, to).bytes(bytes, EntryEncoder.MAX_BYTES);
             case Enum<?> constant -> tagged(ENUM, to).string(constant.name(), 0, MAX_NAME);
             case Duration duration -> tagged(DURATION, to).signed(duration.toNanos());

@@ -159,7 +159,6 @@ final class ProtocolDispatcher {
                 Math.max(2_000_000, gossipNanos / 100),
                 parts.topicBufferBytes(),
                 parts.historyNanos(),
-                parts.topics(),
                 settings.membership().partialView());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.

@@ -1,7 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.topic.TopicAim;
-
 /**
  * Settings of the protocols besides membership and rumors.
  *
@@ -9,14 +7,13 @@ import dev.grapevine.topic.TopicAim;
  * @param stateBytesPerSecond most bytes of replicated state sent on average, {@code >= 1024}
  * @param historyNanos how long rumors live, and how long the publishers of topic messages are remembered after these have
  *     expired; equal on all nodes. A day
- * @param topics delivery target and budget of topics
  * @param persistState whether to publish {@link dev.grapevine.state.StateEvent.Persist} for a disk
  */
 public record ProtocolSettings(
-        long topicBufferBytes, long stateBytesPerSecond, long historyNanos, TopicAim topics, boolean persistState) {
+        long topicBufferBytes, long stateBytesPerSecond, long historyNanos, boolean persistState) {
     /** Suits most nodes. */
     public static final ProtocolSettings DEFAULT =
-            new ProtocolSettings(32L << 20, 1L << 20, 86_400_000_000_000L, TopicAim.NONE, false);
+            new ProtocolSettings(32L << 20, 1L << 20, 86_400_000_000_000L, false);
 
     public ProtocolSettings {
         if (topicBufferBytes < 2 << 20)
@@ -27,21 +24,16 @@ public record ProtocolSettings(
 
     /** The same settings with another memory limit for topics. */
     public ProtocolSettings withTopicBufferBytes(long bytes) {
-        return new ProtocolSettings(bytes, stateBytesPerSecond, historyNanos, topics, persistState);
+        return new ProtocolSettings(bytes, stateBytesPerSecond, historyNanos, persistState);
     }
 
     /** The same settings with another budget for replicated state. */
     public ProtocolSettings withStateBytesPerSecond(long bytes) {
-        return new ProtocolSettings(topicBufferBytes, bytes, historyNanos, topics, persistState);
-    }
-
-    /** The same settings with another target for topics. */
-    public ProtocolSettings withTopics(TopicAim aim) {
-        return new ProtocolSettings(topicBufferBytes, stateBytesPerSecond, historyNanos, aim, persistState);
+        return new ProtocolSettings(topicBufferBytes, bytes, historyNanos, persistState);
     }
 
     /** The same settings with or without {@link dev.grapevine.state.StateEvent.Persist} events. */
     public ProtocolSettings withPersistState(boolean persist) {
-        return new ProtocolSettings(topicBufferBytes, stateBytesPerSecond, historyNanos, topics, persist);
+        return new ProtocolSettings(topicBufferBytes, stateBytesPerSecond, historyNanos, persist);
     }
 }

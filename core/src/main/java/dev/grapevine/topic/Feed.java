@@ -122,9 +122,6 @@ final class Feed {
     int misses; // consecutive messages requested from others than the parent
     long lagNanos; // how long pushed messages lately came after their announcements, at most
 
-    // Only for best-effort messages:
-    long highestBefore; // one window of {@link Redundancy} ago
-    long countedTo; // counted as arrived or missed up to here
     long pushedTo; // newest pushed one; gaps before it were requested
 
     Feed(PublisherId source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {

@@ -38,7 +38,6 @@ final class Publishing {
     private static final int MAX_INQUIRIES = 1_024;
 
     private final TopicTurn turn;
-    private final Redundancy redundancy;
     private final Contents contents;
     private final Store store;
     private final Tree tree;
@@ -49,9 +48,8 @@ final class Publishing {
     private int waiting;
     private long waitingBytes;
 
-    Publishing(TopicTurn turn, Redundancy redundancy, Contents contents, Store store, Tree tree) {
+    Publishing(TopicTurn turn, Contents contents, Store store, Tree tree) {
         this.turn = turn;
-        this.redundancy = redundancy;
         this.contents = contents;
         this.store = store;
         this.tree = tree;
@@ -118,7 +116,6 @@ final class Publishing {
     }
 
     private boolean isOpen(Own of, int bytes) {
-        if (redundancy.isSpent()) return false;
         boolean large = bytes > TopicMessage.MAX_BYTES;
         if (large && !contents.hasRoom(bytes)) return false;
         if (of.firstNanos == Long.MIN_VALUE || turn.neighbors.isEmpty()) return true;

@@ -26,13 +26,4 @@ public sealed interface TopicEvent extends Event {
      * @param outageNanos for how long, approximately
      */
     record Missed(long outageNanos) implements TopicEvent {}
-
-    /**
-     * The byte limit and the coverage target of {@link TopicAim} contradict each other, or no longer do.
-     *
-     * @param met whether both are met
-     * @param neededBytesPerSecond approximate bytes that this node would have to send
-     * @param expectedCoverage expected share of members that receive a message at present
-     */
-    record Aimed(TopicAim aim, boolean met, long neededBytesPerSecond, double expectedCoverage) implements TopicEvent {}
 }

@@ -46,7 +46,6 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
     final TopicTurn turn;
-    private final Redundancy redundancy;
     private final Contents contents;
     final Store store;
     private final Repairs repairs;
@@ -62,14 +61,13 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
      */
     public TopicProtocol(String self, long generation, TopicSettings settings) {
         turn = new TopicTurn(self, generation, settings);
-        redundancy = new Redundancy(turn);
         contents = new Contents(turn);
         store = new Store(turn, contents);
         absences = new Absences(turn);
         repairs = new Repairs(turn, store, absences);
         pushes = new Pushes(turn, repairs);
-        tree = new Tree(turn, redundancy, contents, store, repairs, pushes);
-        publishing = new Publishing(turn, redundancy, contents, store, tree);
+        tree = new Tree(turn, contents, store, repairs, pushes);
+        publishing = new Publishing(turn, contents, store, tree);
         rings = new RingNeighbors(self);
     }
 
@@ -209,7 +207,6 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
                     publishing.sweep();
                 }
                 case Every.PUMP -> {}
-                case Every.HOLD -> redundancy.hold();
                 case Every.COMPARE -> {
                     if (!repairs.isActive()) continue;
                     for (Address somebody : turn.moment().samplePeers(1)) repairs.compare(somebody);
@@ -261,13 +258,5 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     public Metrics metrics() {
         return new Metrics(
                 turn.published, turn.delivered, turn.payloadsSent, turn.payloadsReceived, turn.controlSent, turn.lost);
-    }
-
-    /**
-     * Average number of neighbours outside the tree that receive an announcement of a best-effort message; only
-     * meaningful with a {@link TopicAim}.
-     */
-    public double fanout() {
-        return redundancy.fanout;
     }
 }

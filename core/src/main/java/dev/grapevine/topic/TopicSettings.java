@@ -9,11 +9,10 @@ package dev.grapevine.topic;
  *     window shrinks under heavy load
  * @param rememberNanos how long a source is remembered after the last copy of its messages is gone. Until then, nodes can
  *     still learn what they missed, and old messages are not mistaken for new ones
- * @param aim byte limit and coverage target
  * @param partial whether this node knows a few neighbours instead of the whole cluster; it is then linked to all of
  *     them
  */
-public record TopicSettings(long roundTripNanos, long maxKeptBytes, long rememberNanos, TopicAim aim, boolean partial) {
+public record TopicSettings(long roundTripNanos, long maxKeptBytes, long rememberNanos, boolean partial) {
     public TopicSettings {
         if (roundTripNanos < 1 || roundTripNanos > 10_000_000_000L)
             throw new IllegalArgumentException("a round trip of " + roundTripNanos + " ns");

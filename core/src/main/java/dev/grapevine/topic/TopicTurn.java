@@ -44,8 +44,7 @@ final class TopicTurn {
         FLUSH_LAZY,
         SWEEP,
         PUMP,
-        COMPARE,
-        HOLD
+        COMPARE
     }
 
     final String self;
@@ -69,7 +68,6 @@ final class TopicTurn {
     long payloadsReceived;
     long controlSent;
     long lost;
-    long bytesSent;
 
     private final Fields measure = Fields.sizer();
     private long wokeNanos = Long.MIN_VALUE / 2;
@@ -155,7 +153,6 @@ final class TopicTurn {
         boolean isPushed = message instanceof TopicMessage.Payload payload && !payload.asked();
         if (message instanceof TopicMessage.Payload) payloadsSent++;
         else controlSent++;
-        bytesSent += size;
         boolean compares = message instanceof TopicMessage.Compare || message instanceof TopicMessage.Tops;
         if (compares || size > moment().maxDatagramBytes() || message instanceof TopicMessage.Transfer) {
             effects.add(new Effect.Send<>(to, message, !compares));

@@ -22,7 +22,6 @@ final class Tree {
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops joins the tree
 
     private final TopicTurn turn;
-    private final Redundancy redundancy;
     private final Contents contents;
     private final Store store;
     private final Repairs repairs;
@@ -32,9 +31,8 @@ final class Tree {
     private List<String> names = List.of(); // of these
     private int[][] links = {}; // between these
 
-    Tree(TopicTurn turn, Redundancy redundancy, Contents contents, Store store, Repairs repairs, Pushes pushes) {
+    Tree(TopicTurn turn, Contents contents, Store store, Repairs repairs, Pushes pushes) {
         this.turn = turn;
-        this.redundancy = redundancy;
         this.contents = contents;
         this.store = store;
         this.repairs = repairs;
@@ -85,7 +83,6 @@ final class Tree {
             store.skip(feed, sequence); // messages from before this node joined do not concern it
             return null;
         }
-        if (!feed.isReliable()) redundancy.arrived(!requested || from.equals(feed.parent));
         Repairs.Missing found = repairs.found(key, sequence);
         int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
         if (!requested) {
@@ -101,12 +98,7 @@ final class Tree {
             feed.misses = 0;
         }
         long before = feed.highest;
-        boolean first = feed.kept.isEmpty() && !feed.isReliable();
         feed.see(sequence);
-        if (first) {
-            feed.countedTo = sequence;
-            feed.highestBefore = sequence;
-        }
         Feed.Kept kept =
                 new Feed.Kept(payload.bytes(), payload.content(), hops, from, !requested, bornNanos, turn.nowNanos);
         if (found != null) for (Address announcer : found.announcers) kept.knownBy(announcer);
@@ -191,7 +183,6 @@ final class Tree {
                 others.add(peer);
             }
         }
-        if (!feed.isReliable()) others = redundancy.choose(others, feed.key, sequence);
         for (Address peer : others) pushes.announce(peer, feed, sequence, kept.hops);
     }
 

@@ -128,7 +128,7 @@ class EntryCodecTest {
     private static byte[] segment(List<Input> inputs) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
-        EntryEncoder encoder = new EntryEncoder(false);
+        EntryEncoder encoder = new EntryEncoder();
         for (int i = 0; i < inputs.size(); i++) {
             encoder.input(inputs.get(i), i * 1_000L);
             write(encoder.result(NOTHING, i - 3, i == 5 ? new IllegalStateException() : null), bytes);
@@ -151,7 +151,7 @@ class EntryCodecTest {
 
     private static Command again(Command command, KeyFinder keys) {
         Fields sink = Fields.growingWriter();
-        new ValueWriter(false).write(command, sink);
+        new ValueWriter().write(command, sink);
         return new ValueReader(keys).read(sink.asByteBuffer(), Command.class);
     }
 
@@ -184,7 +184,7 @@ class EntryCodecTest {
         effects.add(new Effect.Publish(rejoined));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
-        EntryEncoder encoder = new EntryEncoder(true);
+        EntryEncoder encoder = new EntryEncoder();
         encoder.input(new Input.Tick(), 0);
         write(encoder.result(effects, 0, null), bytes);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(bytes.toByteArray()), "it", KeyFinder.NONE);
@@ -196,7 +196,7 @@ class EntryCodecTest {
     @Test
     void writingAnInputDoesNotMoveItsBuffer() {
         ByteBuffer packet = ByteBuffer.wrap(new byte[] {9, 1, 2, 9}).position(1).limit(3);
-        EntryEncoder encoder = new EntryEncoder(false);
+        EntryEncoder encoder = new EntryEncoder();
         encoder.input(new Input.Datagram(V4, packet), 0);
         assertThat(packet.position()).isEqualTo(1);
         assertThat(packet.limit()).isEqualTo(3);
@@ -215,10 +215,10 @@ class EntryCodecTest {
     void equalValuesHaveEqualBytesForAnyOrderOfTheirMaps() {
         Fields one = Fields.growingWriter();
         Fields other = Fields.growingWriter();
-        new ValueWriter(false).write(Map.of("a", 1, "b", 2, "c", 3, "d", 4), one);
+        new ValueWriter().write(Map.of("a", 1, "b", 2, "c", 3, "d", 4), one);
         Map<String, Integer> backwards = new java.util.HashMap<>(2);
         for (String key : List.of("d", "c", "b", "a")) backwards.put(key, key.charAt(0) - 'a' + 1);
-        new ValueWriter(false).write(backwards, other);
+        new ValueWriter().write(backwards, other);
         assertThat(one.toByteArray()).isEqualTo(other.toByteArray());
     }
 
@@ -227,7 +227,7 @@ class EntryCodecTest {
         byte[] key = new byte[32];
         new SplittableRandom(1).nextBytes(key);
         Fields sink = Fields.growingWriter();
-        new ValueWriter(false).write(new Keyed(key), sink);
+        new ValueWriter().write(new Keyed(key), sink);
         assertThat(sink.position()).isLessThan(100);
         KeyFinder keys = KeyFinder.among(List.of(new byte[32], key));
         assertThat(((Keyed) again(new Keyed(key), keys)).key()).isEqualTo(key);
@@ -253,7 +253,7 @@ class EntryCodecTest {
                 new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(V6),
                 ProtocolSettings.DEFAULT);
-        Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, false, EntryEncoder.settings(was));
+        Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(was));
         NodeSettings is = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
         assertThat(is.keys().fingerprints()).isEqualTo(was.keys().fingerprints());
         assertThat(is.membership()).isEqualTo(was.membership());
@@ -265,7 +265,7 @@ class EntryCodecTest {
 
     @Test
     void aValueThatCannotBeRecordedIsNamed() {
-        EntryEncoder encoder = new EntryEncoder(false);
+        EntryEncoder encoder = new EntryEncoder();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         for (Object what : List.of(new StringBuilder(), "half a \uD83C", List.of(new int[][] {{1}}, new Thread()))) {
@@ -280,7 +280,7 @@ class EntryCodecTest {
     @Test
     void aFileCannotChooseAClassThatItsPlaceForbids() {
         Fields sink = Fields.growingWriter();
-        new ValueWriter(false).write(new Part(1, Colour.RED), sink); // a record, but not a command
+        new ValueWriter().write(new Part(1, Colour.RED), sink); // a record, but not a command
         ByteBuffer bytes = sink.asByteBuffer();
         assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(bytes, Command.class))
                 .isInstanceOf(RecordingException.class)
@@ -341,7 +341,7 @@ class EntryCodecTest {
 
     @Test
     void anEffectsHashChangesWithEveryByteAndAddressInIt() {
-        EffectHash hash = new EffectHash(false);
+        EffectHash hash = new EffectHash();
         byte[] bytes = new byte[37];
         List<Long> seen = new ArrayList<>();
         seen.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(bytes))));

@@ -40,9 +40,7 @@ class TopicNetTest {
         return new ProtocolNet<>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
-                        self.name(),
-                        self.generation(),
-                        new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, TopicAim.NONE, partial)),
+                        self.name(), self.generation(), new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partial)),
                 Long.getLong("grapevine.seed", 5));
     }
 
@@ -544,9 +542,7 @@ class TopicNetTest {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
-                        self.name(),
-                        self.generation(),
-                        new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, false)),
+                        self.name(), self.generation(), new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false)),
                 5);
         small.add(4);
         small.run(5 * SECOND);

@@ -88,8 +88,7 @@ class TopicsTest {
         }
     }
 
-    private TopicProtocol node =
-            new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
+    private TopicProtocol node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
 
     @BeforeEach
     void threeNeighbours() {
@@ -388,7 +387,7 @@ class TopicsTest {
 
     @Test
     void membersReportAMessageOnlyWhenItsPublisherAsks() {
-        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, false));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false));
         threeNeighbours();
         publish(Guarantee.RELIABLE, TEXT, 0);
         assertThat(ask(10 * MS))
@@ -560,7 +559,7 @@ class TopicsTest {
     @Test
     void anEarlyMemberRequestsTheBestEffortMessagesBeforeItsFirstUpToItsOwnStart() {
         long start = 10_000 * MS;
-        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, TopicAim.NONE, true));
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
         for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, start);
         assertThat(receive(B, bestEffort(99), start + 2_000 * MS))
                 .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));

@@ -49,7 +49,7 @@ public final class Recorder implements AutoCloseable {
     private final String name;
     private final Consumer<Runnable> writer; // runs the task that empties the queue
     private final EntryEncoder encoder; // used by the machine's thread
-    private final EntryEncoder notes = new EntryEncoder(false); // guarded by lock, like everything below
+    private final EntryEncoder notes = new EntryEncoder(); // guarded by lock, like everything below
     private final Object lock = new Object();
     private final ArrayDeque<Block> full = new ArrayDeque<>();
     private final ArrayDeque<Block> empty = new ArrayDeque<>();
@@ -61,11 +61,11 @@ public final class Recorder implements AutoCloseable {
     private boolean closed;
     private @Nullable IOException failure;
 
-    private Recorder(Ring ring, String name, boolean redacting, Consumer<Runnable> writer) {
+    private Recorder(Ring ring, String name, Consumer<Runnable> writer) {
         this.ring = ring;
         this.name = name;
         this.writer = writer;
-        this.encoder = new EntryEncoder(redacting);
+        this.encoder = new EntryEncoder();
     }
 
     /**
@@ -105,10 +105,9 @@ public final class Recorder implements AutoCloseable {
                 0,
                 System.currentTimeMillis(),
                 seed,
-                settings.redactPayloads(),
                 EntryEncoder.settings(machineSettings));
         try {
-            return new Recorder(Ring.open(settings, header), name, settings.redactPayloads(), writer);
+            return new Recorder(Ring.open(settings, header), name, writer);
         } catch (IOException failed) {
             throw new UncheckedIOException("cannot record in " + settings.directory() + ": " + failed, failed);
         }

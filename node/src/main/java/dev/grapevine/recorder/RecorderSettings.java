@@ -8,10 +8,8 @@ import java.nio.file.Path;
  * @param directory created if missing; each start of a node gets a new folder in it
  * @param ringBytes most bytes per start. Beyond that the oldest segment is deleted, and an exact replay is no longer
  *     possible. {@code >=} {@value #LEAST_RING_BYTES}
- * @param redactPayloads whether to record only the lengths of datagrams, stream bytes and payloads. Such a recording
- *     can be listed but not replayed
  */
-public record RecorderSettings(Path directory, long ringBytes, boolean redactPayloads) {
+public record RecorderSettings(Path directory, long ringBytes) {
     /** The smallest ring: sixteen segments of 64 KiB. */
     public static final long LEAST_RING_BYTES = 1 << 20;
 
@@ -24,16 +22,11 @@ public record RecorderSettings(Path directory, long ringBytes, boolean redactPay
 
     /** Records up to 64 MiB in {@code directory}, which is enough for hours of an idle node. */
     public static RecorderSettings in(Path directory) {
-        return new RecorderSettings(directory, DEFAULT_RING_BYTES, false);
+        return new RecorderSettings(directory, DEFAULT_RING_BYTES);
     }
 
     /** The same settings with another size. */
     public RecorderSettings withRingBytes(long bytes) {
-        return new RecorderSettings(directory, bytes, redactPayloads);
-    }
-
-    /** The same settings without contents: events and sizes can be read, but not replayed. */
-    public RecorderSettings withoutPayloads() {
-        return new RecorderSettings(directory, ringBytes, true);
+        return new RecorderSettings(directory, bytes);
     }
 }

@@ -30,7 +30,7 @@ final class Ring {
     private final Entry.Header first;
     private final long ringBytes;
     private final long segmentBytes;
-    private final EntryEncoder encoder = new EntryEncoder(false);
+    private final EntryEncoder encoder = new EntryEncoder();
     private final ArrayDeque<Segment> full = new ArrayDeque<>();
     private long fullBytes;
     private @Nullable FileChannel channel;
@@ -105,7 +105,6 @@ final class Ring {
                 firstInput,
                 first.startEpochMillis(),
                 first.seed(),
-                first.redacted(),
                 first.settings())));
         segments++;
     }

@@ -45,7 +45,7 @@ import picocli.CommandLine.TypeConversionException;
         name = "demo",
         description = "Start real nodes on loopback, let a rumor spread, and show how.",
         mixinStandardHelpOptions = true,
-        subcommands = {StateDemo.class, BroadcastCommand.class},
+        subcommands = {StateDemo.class},
         exitCodeList = {
             "0:every living node received the rumor, every killed one was detected",
             "1:one was not",
@@ -84,9 +84,6 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(names = "--record", paramLabel = "DIR", description = "Record every node there, for 'grapevine replay'.")
     private @Nullable Path directory;
 
-    @Option(names = "--redact", description = "With --record: keep only the length of payloads and packets.")
-    private boolean redact;
-
     @Mixin
     private Output.Seeded output = new Output.Seeded();
 
@@ -113,7 +110,7 @@ public final class DemoCommand implements Callable<Integer> {
     /** Records a node if the user asked for it. */
     private Builder recorded(Builder node) {
         if (directory == null) return node;
-        return redact ? node.recordLengths(directory) : node.record(directory);
+        return node.record(directory);
     }
 
     @Override
@@ -125,7 +122,6 @@ public final class DemoCommand implements Callable<Integer> {
         if (interval.isZero() || interval.compareTo(Duration.ofMinutes(1)) > 0)
             throw output.wrong("--interval must be within 1ms to 1m, not " + interval.toMillis() + "ms");
         if (message.isEmpty()) throw output.wrong("--message must not be empty");
-        if (redact && directory == null) throw output.wrong("--redact is for --record");
         output.checkDirectory("--record", directory);
         long seed = output.seed();
         DemoResult result;

@@ -3,18 +3,12 @@ package dev.grapevine.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cli.Main;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
@@ -125,28 +119,5 @@ class DemoCommandTest {
         assertThat(ran.exit()).isEqualTo(2);
         assertThat(ran.out()).isEmpty();
         assertThat(ran.err().strip()).doesNotContain("\n").contains(value.equals("1") ? "" : value);
-    }
-
-    @Test
-    void aRedactedRecordingHoldsNoPayload(@TempDir Path folder) throws IOException {
-        assertThat(demo("--redact").exit()).isEqualTo(2);
-        String whole = folder.resolve("whole").toString();
-        String redacted = folder.resolve("redacted").toString();
-        assertThat(demo("--nodes", "3", "--message", "hush-hush", "--record", whole)
-                        .exit())
-                .isZero();
-        assertThat(demo("--nodes", "3", "--message", "hush-hush", "--record", redacted, "--redact")
-                        .exit())
-                .isZero();
-        assertThat(isIn(Path.of(whole), "hush-hush")).isTrue();
-        assertThat(isIn(Path.of(redacted), "hush-hush")).isFalse();
-    }
-
-    private static boolean isIn(Path folder, String text) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            for (Path file : files.filter(Files::isRegularFile).toList())
-                if (new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).contains(text)) return true;
-        }
-        return false;
     }
 }

@@ -209,25 +209,6 @@ class RecordAndReplayTest {
         assertItStillSaysWhyNode2WasFoundDead(copy);
     }
 
-    @Test
-    void aRecordingWithoutContentHoldsNoneAndCanBeListed() throws IOException {
-        Path without = directory.resolve("without");
-        RecordedCluster.run(node -> node.recordLengths(without), true, 5); // read below without the key
-        Path first = Recording.find(without).getFirst();
-        for (Path folder : Recording.find(without))
-            for (Path file : Segments.files(folder))
-                assertThat(new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1))
-                        .doesNotContain("Secret Code");
-        assertThat(Files.size(Segments.files(first).getFirst())).isLessThan(30_000); // the large rumor is not in it
-        assertThat(replay(first).state()).isEqualTo(Replay.State.INCOMPLETE);
-        assertThat(replay(first).obstacle()).contains("recorded without content");
-        StringWriter listed = new StringWriter();
-        PrintWriter out = new PrintWriter(listed);
-        assertThat(Main.run(out, out, "replay", first.toString(), "--list")).isEqualTo(1);
-        assertThat(listed.toString()).contains("<- command Gossip; ").contains("bytes from 127.0.0.1:");
-        assertItStillSaysWhyNode2WasFoundDead(first);
-    }
-
     /**
      * A recording that cannot be replayed can still be read. It holds the node's member changes with their evidence.
      */

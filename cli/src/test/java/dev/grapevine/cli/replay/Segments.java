@@ -91,7 +91,6 @@ final class Segments {
                 firstInput,
                 old.startEpochMillis(),
                 seed,
-                old.redacted(),
                 settings);
     }
 
@@ -100,7 +99,7 @@ final class Segments {
         byte[] segment = Files.readAllBytes(file);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "it", KeyFinder.NONE);
         Entry.Header old = (Entry.Header) decoder.next();
-        ByteBuffer header = new EntryEncoder(false).header(change.apply(old));
+        ByteBuffer header = new EntryEncoder().header(change.apply(old));
         ByteBuffer changed = ByteBuffer.allocate(8 + header.remaining() + segment.length - decoder.offset());
         changed.putLong(EntryEncoder.MAGIC)
                 .put(header)

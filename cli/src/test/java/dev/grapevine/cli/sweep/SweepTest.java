@@ -23,7 +23,7 @@ class SweepTest {
     private static final String SMALL = """
         scenario = plan
         set { duration = 12s }
-        vary { nodes = [7, 12], settings.probe = [500ms, 1s] }
+        vary { nodes = [7, 12], settings.probe-interval = [500ms, 1s] }
         seeds = 1
         """;
 
@@ -177,7 +177,7 @@ class SweepTest {
         values.put("speed", new Point.Spread(seconds, seconds, seconds));
         values.put("cost", new Point.Spread(bytes, bytes, bytes));
         values.put("mistakes", new Point.Spread(mistakes, mistakes, mistakes));
-        return new Point(Map.of("settings.probe", probe), values, 1, Map.of());
+        return new Point(Map.of("settings.probe-interval", probe), values, 1, Map.of());
     }
 
     @Test

@@ -16,7 +16,6 @@ import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.sim.Quantile;
 import dev.grapevine.topic.PublisherId;
 import dev.grapevine.topic.RingNeighbors;
-import dev.grapevine.topic.TopicAim;
 import dev.grapevine.topic.TopicCommand;
 import dev.grapevine.topic.TopicEvent;
 import dev.grapevine.topic.TopicMessage;
@@ -139,12 +138,12 @@ public final class TopicSwarm {
         boolean down;
         boolean undetected; // down, but not yet detected
 
-        Node(int index, TopicAim aim) {
+        Node(int index) {
             this.index = index;
             Address address = Address.ipv4(FIRST_ADDRESS + index, 7946);
             self = new Member("node-" + index, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
-            topics = new TopicProtocol(
-                    self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, KEPT_BYTES, DAY_NANOS, aim, true));
+            topics =
+                    new TopicProtocol(self.name(), 1, new TopicSettings(ROUND_TRIP_NANOS, KEPT_BYTES, DAY_NANOS, true));
         }
 
         @Override
@@ -203,8 +202,6 @@ public final class TopicSwarm {
     private final Map<String, Member> byName = new HashMap<>();
     private final PriorityQueue<Entry> agenda = new PriorityQueue<>();
     private final Map<PublisherId, List<Long>> published = new LinkedHashMap<>(); // times, by sequence - 1
-    private final Map<Integer, TopicEvent.Aimed> aimed = new LinkedHashMap<>();
-    private final TopicAim aim;
     private Measures measures = new Measures();
     private List<Node> known = List.of(); // those in everybody's view
     private long nowNanos;
@@ -218,19 +215,13 @@ public final class TopicSwarm {
 
     /** A swarm of {@code size} nodes that all know each other. */
     public TopicSwarm(int size, long seed) {
-        this(size, seed, TopicAim.NONE);
-    }
-
-    /** The same, with a limit and a coverage that all nodes share. */
-    public TopicSwarm(int size, long seed, TopicAim aim) {
-        this.aim = aim;
         random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         for (int i = 0; i < size; i++) add();
         relink();
     }
 
     private int add() {
-        Node node = new Node(nodes.size(), aim);
+        Node node = new Node(nodes.size());
         nodes.add(node);
         byName.put(node.self.name(), node.self);
         return node.index;
@@ -322,11 +313,6 @@ public final class TopicSwarm {
 
     public TopicProtocol topics(int node) {
         return nodes.get(node).topics;
-    }
-
-    /** The last report of each node on its coverage and its limit. */
-    public Map<Integer, TopicEvent.Aimed> aimed() {
-        return aimed;
     }
 
     public int accepted() {
@@ -445,7 +431,6 @@ public final class TopicSwarm {
                     case TopicEvent.Delivered delivered -> delivered(node, delivered);
                     case TopicEvent.Lost(PublisherId source, long first, long last) -> lost += last - first + 1;
                     case TopicEvent.Missed longAway -> {}
-                    case TopicEvent.Aimed report -> aimed.put(node.index, report);
                 }
             }
             case Effect.Broadcast<TopicMessage> never -> throw new IllegalStateException("topics have their own trees");

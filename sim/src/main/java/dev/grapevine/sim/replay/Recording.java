@@ -115,9 +115,9 @@ public final class Recording {
         return keys;
     }
 
-    /** Whether the recording has its beginning and its content. Without them it can only be read. */
+    /** Whether the recording has its beginning. Without it it can only be read. */
     public boolean canBeReplayed() {
-        return hasBeginning() && !header.redacted();
+        return hasBeginning();
     }
 
     /** Whether the recording still has its first input, which a replay needs. */

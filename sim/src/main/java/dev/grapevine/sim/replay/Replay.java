@@ -50,11 +50,10 @@ public final class Replay {
     public Replay(Recording recording, Machine machine) throws IOException {
         this.recording = recording;
         this.machine = machine;
-        this.hash = new EffectHash(recording.header().redacted());
+        this.hash = new EffectHash();
         if (!recording.hasBeginning())
             stop("the beginning was overwritten: inputs 0 to "
                     + (recording.header().firstInput() - 1) + " are gone");
-        else if (recording.header().redacted()) stop("it was recorded without content");
         else advance();
     }
 

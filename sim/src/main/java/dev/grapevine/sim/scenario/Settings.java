@@ -58,11 +58,7 @@ final class Settings {
         double bytes = section.number("bytes-per-second", usual.stateBytesPerSecond(), 1024, 1e12);
         boolean kept = section.flag("kept");
         return new ProtocolSettings(
-                usual.topicBufferBytes(),
-                (long) bytes,
-                section.nanos("day", usual.historyNanos()),
-                usual.topics(),
-                kept);
+                usual.topicBufferBytes(), (long) bytes, section.nanos("day", usual.historyNanos()), kept);
     }
 
     private static Object value(Section section, String key, Object byDefault) {

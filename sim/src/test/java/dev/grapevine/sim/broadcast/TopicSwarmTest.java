@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.PublisherId;
-import dev.grapevine.topic.TopicAim;
-import dev.grapevine.topic.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -146,80 +144,5 @@ class TopicSwarmTest {
         assertThat(swarm.accepted()).isEqualTo(12);
         assertThat(swarm.measures().sentPerDelivery()).isBetween(1.0, 1.02);
         assertKept(swarm);
-    }
-
-    /** The measured delivery of rumors, once the fan-out is stable. */
-    private record Measurement(
-            double coverage, double fanout, double controlBytes, long bytesPerNodeAndSecond, int contradictions) {
-        static Measurement of(TopicAim aim, double loss) {
-            TopicSwarm swarm = new TopicSwarm(100, 21, aim);
-            swarm.loss(loss);
-            publish(swarm, 400);
-            int unmet = 0;
-            for (TopicEvent.Aimed aimed : swarm.aimed().values()) if (!aimed.met()) unmet++;
-            swarm.run(5 * SECOND);
-            swarm.reset();
-            publish(swarm, 400);
-            double fanout = 0;
-            for (int i = 1; i < 100; i++) fanout += swarm.topics(i).fanout() / 99;
-            TopicSwarm.Measures measures = swarm.measures();
-            long bytes =
-                    (long) (measures.deliveries() * measures.controlBytesPerDelivery() + measures.payloadsSent() * 130);
-            swarm.run(10 * SECOND);
-            double coverage = measures.deliveries() / (99.0 * 400);
-            return new Measurement(coverage, fanout, measures.controlBytesPerDelivery(), bytes / 100 / 20, unmet);
-        }
-
-        static void publish(TopicSwarm swarm, int rumors) {
-            for (int i = 0; i < rumors; i++) { // twenty a second
-                swarm.publish(0, Guarantee.BEST_EFFORT, new byte[100]);
-                swarm.run(50 * MS);
-            }
-        }
-    }
-
-    @Test
-    void theFanOutFollowsTheAimAndTheNetwork() {
-        Measurement all = Measurement.of(TopicAim.NONE, 0.05);
-        Measurement most = Measurement.of(new TopicAim(Long.MAX_VALUE, 0.99), 0.05);
-        assertThat(most.coverage()).isGreaterThan(0.99);
-        assertThat(most.controlBytes()).isLessThan(0.6 * all.controlBytes());
-        assertThat(most.contradictions()).isZero();
-        Measurement nearlyAll = Measurement.of(new TopicAim(Long.MAX_VALUE, 0.9999), 0.05);
-        assertThat(nearlyAll.coverage()).isGreaterThan(0.9998); // of 39,600 four may be missing
-        assertThat(nearlyAll.fanout()).isGreaterThan(most.fanout());
-        assertThat(Measurement.of(new TopicAim(Long.MAX_VALUE, 0.99), 0.2).coverage())
-                .isGreaterThan(0.99);
-    }
-
-    @Test
-    void anAimBeyondTheNetworkIsReported() {
-        Measurement measured = Measurement.of(new TopicAim(Long.MAX_VALUE, 0.9999), 0.4);
-        assertThat(measured.coverage()).isLessThan(0.9999);
-        assertThat(measured.contradictions()).isGreaterThan(90);
-    }
-
-    @Test
-    void anAimBeyondTheLimitIsReportedUntilTheLimitAllowsIt() {
-        long limit = 2_000;
-        TopicSwarm swarm = new TopicSwarm(100, 22, new TopicAim(limit, 0.9999));
-        swarm.loss(0.2);
-        Measurement.publish(swarm, 400);
-        swarm.run(20 * SECOND);
-        List<TopicEvent.Aimed> unmet = new ArrayList<>();
-        for (TopicEvent.Aimed aimed : swarm.aimed().values()) if (!aimed.met()) unmet.add(aimed);
-        assertThat(unmet)
-                .anyMatch(aimed -> aimed.neededBytesPerSecond() > limit)
-                .allMatch(aimed -> aimed.expectedCoverage() < 0.9999);
-        for (int node = 0; node < 100; node++) // the publisher may spend it too, and waits
-        assertThat(swarm.topics(node).metrics().payloadsSent() * 100).isLessThan(45 * limit * 2);
-        swarm.loss(0);
-        swarm.run(200 * SECOND); // the waiting messages are sent
-        for (int i = 0; i < 1_500; i++) { // several hundred messages replace the old measurements
-            swarm.publish(0, Guarantee.BEST_EFFORT, new byte[10]);
-            swarm.run(500 * MS);
-        }
-        for (TopicEvent.Aimed aimed : swarm.aimed().values())
-            assertThat(aimed.met()).as(aimed.toString()).isTrue();
     }
 }

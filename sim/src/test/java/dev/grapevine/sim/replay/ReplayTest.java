@@ -55,7 +55,7 @@ class ReplayTest {
     @TempDir
     Path folder;
 
-    private final EntryEncoder encoder = new EntryEncoder(false);
+    private final EntryEncoder encoder = new EntryEncoder();
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final Sum recorded = new Sum(1);
     private long inputs;
@@ -63,7 +63,7 @@ class ReplayTest {
     private void header(int segment, long firstInput) {
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         byte[] settings = EntryEncoder.settings(new Settings(1));
-        put(encoder.header(new Entry.Header("sum", "it", 77, segment, firstInput, 5, 6, false, settings)));
+        put(encoder.header(new Entry.Header("sum", "it", 77, segment, firstInput, 5, 6, settings)));
     }
 
     private void put(ByteBuffer record) {
