@@ -10,13 +10,8 @@ import java.nio.ByteBuffer;
  * a record of plain values, only the class and what precedes the other value count. Not thread-safe.
  */
 public final class EffectHash {
-    private final ValueWriter values;
-    private final Fields written = Fields.growing();
-
-    /** @param redacting whether only the lengths of payloads in events and answers count */
-    public EffectHash(boolean redacting) {
-        values = new ValueWriter(redacting);
-    }
+    private final ValueWriter values = new ValueWriter();
+    private final Fields written = Fields.growingWriter();
 
     /** The hash of an effect. Does not move its buffers. */
     public long of(Effect effect) {
@@ -38,6 +33,6 @@ public final class EffectHash {
         } catch (UnsupportedValueException unknown) {
             // What was written before that value counts, which includes the classes around it.
         }
-        return ContentHash.of(written.written());
+        return ContentHash.of(written.asByteBuffer());
     }
 }

@@ -93,7 +93,7 @@ final class Feed {
     /** How far best-effort messages may overtake one another. */
     static final int APART = AHEAD / 8;
 
-    final Source source;
+    final PublisherId source;
     final long key;
     boolean own; // this process publishes it
     final TreeMap<Long, Kept> kept = new TreeMap<>();
@@ -122,12 +122,9 @@ final class Feed {
     int misses; // consecutive messages requested from others than the parent
     long lagNanos; // how long pushed messages lately came after their announcements, at most
 
-    // Only for best-effort messages:
-    long highestBefore; // one window of {@link Redundancy} ago
-    long countedTo; // counted as arrived or missed up to here
     long pushedTo; // newest pushed one; gaps before it were requested
 
-    Feed(Source source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
+    Feed(PublisherId source, boolean own, long nowNanos, long bornNanos, long sinceNanos) {
         this.sinceNanos = sinceNanos;
         this.source = source;
         key = source.key();
@@ -142,7 +139,7 @@ final class Feed {
     }
 
     boolean isOrdered() {
-        return source.guarantee() == Guarantee.ORDERED;
+        return source.guarantee() == Guarantee.FIFO;
     }
 
     // ---- received messages

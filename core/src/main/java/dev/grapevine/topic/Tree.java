@@ -2,7 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.protocol.Roster;
+import dev.grapevine.protocol.MemberSnapshot;
 import dev.grapevine.topic.TopicMessage.Held;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicTurn.Id;
@@ -22,19 +22,17 @@ final class Tree {
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops joins the tree
 
     private final TopicTurn turn;
-    private final Redundancy redundancy;
     private final Contents contents;
     private final Store store;
     private final Repairs repairs;
     private final Pushes pushes;
-    private Roster roster = Roster.EMPTY;
+    private MemberSnapshot roster = MemberSnapshot.EMPTY;
     private List<Member> live = List.of(); // in that roster
     private List<String> names = List.of(); // of these
     private int[][] links = {}; // between these
 
-    Tree(TopicTurn turn, Redundancy redundancy, Contents contents, Store store, Repairs repairs, Pushes pushes) {
+    Tree(TopicTurn turn, Contents contents, Store store, Repairs repairs, Pushes pushes) {
         this.turn = turn;
-        this.redundancy = redundancy;
         this.contents = contents;
         this.store = store;
         this.repairs = repairs;
@@ -51,7 +49,7 @@ final class Tree {
         long sequence = payload.sequence();
         long bornNanos = turn.bornNanos(payload.ageMillis());
         Feed feed = turn.feeds.get(key);
-        Source source = feed == null ? payload.source() : feed.source;
+        PublisherId source = feed == null ? payload.source() : feed.source;
         if (source == null) { // forgotten; the answer names it
             turn.send(from, new TopicMessage.Want(key, sequence, sequence, false));
             return null;
@@ -85,13 +83,12 @@ final class Tree {
             store.skip(feed, sequence); // messages from before this node joined do not concern it
             return null;
         }
-        if (!feed.isReliable()) redundancy.arrived(!requested || from.equals(feed.parent));
         Repairs.Missing found = repairs.found(key, sequence);
         int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
         if (!requested) {
             feed.pushedNanos = turn.nowNanos;
             // Small messages are late because of queues, and a longer wait for them would only cost time.
-            boolean byStream = payload.bytes().length > turn.moment().datagramBytes();
+            boolean byStream = payload.bytes().length > turn.moment().maxDatagramBytes();
             long waited = byStream && found != null ? Math.min(MAX_LAG_NANOS, turn.nowNanos - found.sinceNanos) : 0;
             feed.lagNanos = Math.max(waited, feed.lagNanos * 7 / 8);
         }
@@ -101,12 +98,7 @@ final class Tree {
             feed.misses = 0;
         }
         long before = feed.highest;
-        boolean first = feed.kept.isEmpty() && !feed.isReliable();
         feed.see(sequence);
-        if (first) {
-            feed.countedTo = sequence;
-            feed.highestBefore = sequence;
-        }
         Feed.Kept kept =
                 new Feed.Kept(payload.bytes(), payload.content(), hops, from, !requested, bornNanos, turn.nowNanos);
         if (found != null) for (Address announcer : found.announcers) kept.knownBy(announcer);
@@ -129,7 +121,7 @@ final class Tree {
     }
 
     /** The first message of a source has arrived. */
-    private Feed open(Source source, long sequence, long bornNanos, Address from) {
+    private Feed open(PublisherId source, long sequence, long bornNanos, Address from) {
         Feed feed = store.open(source, bornNanos);
         // The first best-effort message to arrive need not be the oldest. Slightly older ones may still come.
         if (!feed.isReliable()) {
@@ -147,7 +139,7 @@ final class Tree {
      */
     void plan(Feed feed) {
         if (feed.hasLinks() || !isPlanned()) return;
-        Roster now = turn.moment().rosterNow();
+        MemberSnapshot now = turn.moment().freshSnapshot();
         if (now != roster) {
             roster = now;
             live = now.members().stream().filter(Member::isLive).toList();
@@ -191,7 +183,6 @@ final class Tree {
                 others.add(peer);
             }
         }
-        if (!feed.isReliable()) others = redundancy.choose(others, feed.key, sequence);
         for (Address peer : others) pushes.announce(peer, feed, sequence, kept.hops);
     }
 

@@ -21,13 +21,13 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # News as it arrives, until Ctrl-C",
-            "  ./grapevine inspect bitcoin 10.0.0.5",
+            "  grapevine inspect bitcoin 10.0.0.5",
             "  # Visit every node that others name, five a second",
-            "  ./grapevine inspect bitcoin 10.0.0.5 --map",
+            "  grapevine inspect bitcoin 10.0.0.5 --map",
             "  # In a browser",
-            "  ./grapevine inspect bitcoin 10.0.0.5 --http 127.0.0.1:8501",
+            "  grapevine inspect bitcoin 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine inspect bitcoin 127.0.0.1 --network regtest --once --json"
+            "  grapevine inspect bitcoin 127.0.0.1 --network regtest --once --json"
         })
 public final class InspectBitcoinCommand implements Callable<Integer> {
     @Parameters(

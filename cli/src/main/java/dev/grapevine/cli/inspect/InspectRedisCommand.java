@@ -23,13 +23,13 @@ import redis.clients.jedis.HostAndPort;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine inspect redis 10.0.0.5",
+            "  grapevine inspect redis 10.0.0.5",
             "  # The same from inside, with events as they happen",
-            "  ./grapevine inspect redis 10.0.0.5 --join",
+            "  grapevine inspect redis 10.0.0.5 --join",
             "  # In a browser",
-            "  ./grapevine inspect redis 10.0.0.5 --join --http 127.0.0.1:8501",
+            "  grapevine inspect redis 10.0.0.5 --join --http 127.0.0.1:8501",
             "  # For a program",
-            "  REDISCLI_AUTH=secret ./grapevine inspect redis 10.0.0.5 --user admin --tls --once --json"
+            "  REDISCLI_AUTH=secret grapevine inspect redis 10.0.0.5 --user admin --tls --once --json"
         })
 public final class InspectRedisCommand implements Callable<Integer> {
     private static final int PORT = 6379;

@@ -26,11 +26,11 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
-            "  ./grapevine inspect serf 10.0.0.5",
+            "  grapevine inspect serf 10.0.0.5",
             "  # The same in a browser, with round trips",
-            "  ./grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
+            "  grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
             "  # For a program",
-            "  ./grapevine inspect serf 10.0.0.5 --once --json | jq .views"
+            "  grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
 public final class InspectSerfCommand implements Callable<Integer> {
     private static final int PORT = 7946;
@@ -55,8 +55,8 @@ public final class InspectSerfCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        SerfTap tap =
-                output.checked(() -> new SerfTap(new WireSettings(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
+        SerfTap tap = output.checked(
+                () -> new SerfTap(new WireSettings(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
         InetSocketAddress address = looks.first(output, at, PORT);
         return looks.show(output, new Differences(() -> tap.look(address)));
     }

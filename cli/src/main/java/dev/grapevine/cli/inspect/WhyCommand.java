@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.stack.Report;
+import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -11,9 +11,10 @@ import picocli.CommandLine.Parameters;
 
 /** {@code grapevine why}. */
 @Command(
+        name = "why",
         description = "Show the evidence for a member's status: who found it alive, suspect or failed, and how.",
         mixinStandardHelpOptions = true,
-        footer = "  ./grapevine why orders-2 --at 10.0.0.5:7946")
+        footer = "  grapevine why orders-2 --at 10.0.0.5:7946")
 public final class WhyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "MEMBER", description = "The member's name.")
     private String member = "";
@@ -26,10 +27,10 @@ public final class WhyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Report report = target.ask(member, output);
+        InspectionReport report = target.ask(member, output);
         if (report.members().size() != 1)
             throw output.wrong(report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
-        Report.Known known = report.members().getFirst();
+        InspectionReport.MemberInfo known = report.members().getFirst();
         Page page =
                 new Page(known.name() + " at " + known.address() + " is " + known.status() + ", says " + report.node());
         known.why().forEach(page::text);

@@ -133,7 +133,9 @@ final class BroadcastQueue {
     int take(int n, @Nullable String recipient, int overheadBytes, int budgetBytes, List<Bytes> into) {
         return take(
                 n,
-                broadcast -> recipient == null || !recipient.equals(broadcast.name) || broadcast.message.at(0) != Message.ALIVE,
+                broadcast -> recipient == null
+                        || !recipient.equals(broadcast.name)
+                        || broadcast.message.at(0) != Message.ALIVE,
                 overheadBytes,
                 budgetBytes,
                 into);
@@ -150,7 +152,8 @@ final class BroadcastQueue {
             into.add(broadcast.message);
             broadcast.transmits++;
             if (broadcast.transmits >= limit) broadcast.finish();
-            if (broadcast.name != null && byName.get(broadcast.name) != broadcast) continue; // a newer message replaced it
+            if (broadcast.name != null && byName.get(broadcast.name) != broadcast)
+                continue; // a newer message replaced it
             if (broadcast.transmits < maxTransmits) broadcasts.add(broadcast);
             else drop(broadcast);
         }

@@ -44,7 +44,8 @@ final class Coalescer {
             return;
         }
         if (userEventsByName.isEmpty()) userQuantumNanos = context.now() + settings.coalesceNanos;
-        List<SerfEvent.UserEventReceived> pending = userEventsByName.computeIfAbsent(event.name(), name -> new ArrayList<>());
+        List<SerfEvent.UserEventReceived> pending =
+                userEventsByName.computeIfAbsent(event.name(), name -> new ArrayList<>());
         if (!pending.isEmpty() && pending.get(0).lTime() < event.lTime()) pending.clear();
         if (pending.isEmpty() || pending.get(0).lTime() == event.lTime()) pending.add(event);
         long quiescentDeadline = context.now() + settings.quiescentNanos;
@@ -53,18 +54,22 @@ final class Coalescer {
 
     void flush(boolean userEvents) {
         if (userEvents) {
-            for (List<SerfEvent.UserEventReceived> pending : userEventsByName.values()) pending.forEach(context::publish);
+            for (List<SerfEvent.UserEventReceived> pending : userEventsByName.values())
+                pending.forEach(context::publish);
             userEventsByName.clear();
             return;
         }
-        EnumMap<SerfEvent.MemberEventType, List<SerfEvent.MemberChange>> byChange = new EnumMap<>(SerfEvent.MemberEventType.class);
+        EnumMap<SerfEvent.MemberEventType, List<SerfEvent.MemberChange>> byChange =
+                new EnumMap<>(SerfEvent.MemberEventType.class);
         for (Pending pending : members.values()) {
             String name = pending.changed.member().name();
-            boolean repeated = pending.change == delivered.get(name) && pending.change != SerfEvent.MemberEventType.UPDATE;
+            boolean repeated =
+                    pending.change == delivered.get(name) && pending.change != SerfEvent.MemberEventType.UPDATE;
             if (repeated) continue;
             if (pending.change == SerfEvent.MemberEventType.REAP) delivered.remove(name);
             else delivered.put(name, pending.change);
-            byChange.computeIfAbsent(pending.change, change -> new ArrayList<>()).add(pending.changed);
+            byChange.computeIfAbsent(pending.change, change -> new ArrayList<>())
+                    .add(pending.changed);
         }
         members.clear();
         byChange.forEach((change, list) -> context.publish(new SerfEvent.MembersChanged(change, List.copyOf(list))));

@@ -28,7 +28,9 @@ final class CoordinateThrottle {
                 || previous.acksSince + 1 >= SEND_EVERY
                 || local.error() < previous.coordinate.error() / 2
                 || hasMoved(previous.coordinate, local);
-        sent.put(prober, previous == null || due ? new Sent(local, 0) : new Sent(previous.coordinate, previous.acksSince + 1));
+        sent.put(
+                prober,
+                previous == null || due ? new Sent(local, 0) : new Sent(previous.coordinate, previous.acksSince + 1));
         return due;
     }
 

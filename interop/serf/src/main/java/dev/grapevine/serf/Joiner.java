@@ -116,8 +116,7 @@ final class Joiner {
         String port = hostAndPort.substring(colon + 1);
         boolean numeric = !port.isEmpty() && port.length() < 6;
         for (int i = 0; numeric && i < port.length(); i++) numeric = port.charAt(i) >= '0' && port.charAt(i) <= '9';
-        if (!numeric || Integer.parseInt(port) > 0xFFFF)
-            return "invalid port: " + port;
+        if (!numeric || Integer.parseInt(port) > 0xFFFF) return "invalid port: " + port;
         return colon == 0 ? "lookup : no such host" : null;
     }
 
@@ -188,7 +187,8 @@ final class Joiner {
         String key = name.isEmpty() ? address.toString() : name;
         reconnectAddresses.remove(key);
         reconnectAddresses.put(key, address);
-        if (reconnectAddresses.size() > MAX_RECONNECT_ADDRESSES) reconnectAddresses.remove(reconnectAddresses.keySet().iterator().next());
+        if (reconnectAddresses.size() > MAX_RECONNECT_ADDRESSES)
+            reconnectAddresses.remove(reconnectAddresses.keySet().iterator().next());
     }
 
     /**
@@ -277,7 +277,8 @@ final class Joiner {
             Address literal = Address.parse(endpoint, context.settings.bindPort);
             String key = hostAndPort(endpoint);
             if (literal != null) tryRejoin(literal);
-            else if (validate(key) == null && resolvingForRejoin.size() < 64 && resolvingForRejoin.add(key)) resolve(key);
+            else if (validate(key) == null && resolvingForRejoin.size() < 64 && resolvingForRejoin.add(key))
+                resolve(key);
         }
         long backoff = Math.min(context.settings.reconnectNanos, SECOND << Math.min(20, ++isolationAttempts));
         context.timers.set(Timer.Singleton.ISOLATION, context.now() + backoff + context.random.nextLong(SECOND));

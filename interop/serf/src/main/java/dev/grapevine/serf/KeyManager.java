@@ -69,7 +69,8 @@ final class KeyManager {
             } else {
                 if (!response.result()) numErr++;
                 if (!response.result() || !response.message().isEmpty()) messages.put(from, response.message());
-                if (response.keys() != null) for (String encodedKey : response.keys()) keys.merge(encodedKey, 1, Integer::sum);
+                if (response.keys() != null)
+                    for (String encodedKey : response.keys()) keys.merge(encodedKey, 1, Integer::sum);
             }
             if (numResp < numNodes) return;
             context.queries.cancel(key);
@@ -162,7 +163,8 @@ final class KeyManager {
             return;
         }
         List<String> keys = new ArrayList<>();
-        for (Bytes installed : context.keyring.keys()) keys.add(Base64.getEncoder().encodeToString(installed.array()));
+        for (Bytes installed : context.keyring.keys())
+            keys.add(Base64.getEncoder().encodeToString(installed.array()));
         int total = keys.size();
         while (true) {
             String warning = keys.size() == total

@@ -29,7 +29,8 @@ final class LeaveCoordinator {
     }
 
     /** A broadcast in progress. Without {@code onTimeout}, {@code onSent} also runs on a timeout. */
-    private record PendingBroadcast(Runnable onSent, @Nullable Runnable onTimeout) {}
+    private record PendingBroadcast(
+            Runnable onSent, @Nullable Runnable onTimeout) {}
 
     private final SerfContext context;
     private final Map<Long, PendingBroadcast> pendingBroadcasts = new LinkedHashMap<>();
@@ -119,7 +120,8 @@ final class LeaveCoordinator {
      * spread.
      */
     private void sendDirectly(Bytes intent) {
-        for (Node peer : context.nodes.sample(MAX_DIRECT_SENDS, node -> !context.isSelf(node.name) && isAlive(node.name)))
+        for (Node peer :
+                context.nodes.sample(MAX_DIRECT_SENDS, node -> !context.isSelf(node.name) && isAlive(node.name)))
             context.outbox.sendUser(peer.address.address(), intent);
     }
 

@@ -102,7 +102,8 @@ final class MemberTable {
     /** Publishes a change and logs it as Serf does; {@code suffix} marks a change forced by an operator. */
     private void emit(SerfEvent.MemberEventType change, String suffix, Entry entry, Evidence evidence) {
         context.snapshotter.onMember(change, entry);
-        boolean logAddress = !suffix.isEmpty() || change != SerfEvent.MemberEventType.UPDATE && change != SerfEvent.MemberEventType.REAP;
+        boolean logAddress = !suffix.isEmpty()
+                || change != SerfEvent.MemberEventType.UPDATE && change != SerfEvent.MemberEventType.REAP;
         context.info("EventMember" + change.logName() + suffix + ": " + entry.name
                 + (logAddress ? " " + entry.address.address().host() : ""));
         context.coalescer.onMemberEvent(change, new SerfEvent.MemberChange(entry.snapshot(), evidence));

@@ -123,8 +123,7 @@ final class Memberlist {
                 if (context.outbox.hasGossip() && context.nodes.liveCount() > 1)
                     context.timers.set(
                             due,
-                            context.now()
-                                    + (context.outbox.hasUrgent(context.nodes.size()) ? interval / 5 : interval));
+                            context.now() + (context.outbox.hasUrgent(context.nodes.size()) ? interval / 5 : interval));
                 else expeditePushPullAfterChurn();
             }
             case PUSH_PULL -> {
@@ -148,7 +147,8 @@ final class Memberlist {
         queuedBefore = queued;
         long interval = context.settings.timings.gossipNanos();
         long early = Math.max(context.jittered(interval / 20 + 1), lastGossipNanos + interval / 5);
-        if (early < context.timers.deadlineNanos(Timer.Singleton.GOSSIP)) context.timers.set(Timer.Singleton.GOSSIP, early);
+        if (early < context.timers.deadlineNanos(Timer.Singleton.GOSSIP))
+            context.timers.set(Timer.Singleton.GOSSIP, early);
     }
 
     /**
@@ -160,7 +160,8 @@ final class Memberlist {
         long threshold = Math.max(MIN_CHURN, context.nodes.size() / 8);
         if (context.nodes.churn() - churnAtLastPushPull < threshold || context.nodes.liveCount() <= 1) return;
         long early = context.jittered(pushPullNanos() / 10);
-        if (early < context.timers.deadlineNanos(Timer.Singleton.PUSH_PULL)) context.timers.set(Timer.Singleton.PUSH_PULL, early);
+        if (early < context.timers.deadlineNanos(Timer.Singleton.PUSH_PULL))
+            context.timers.set(Timer.Singleton.PUSH_PULL, early);
     }
 
     long nextDeadlineNanos() {
@@ -209,7 +210,8 @@ final class Memberlist {
     void mergeResponse(PushPull remote, Address peer, Consumer<@Nullable String> onMerged) {
         long before = context.rules.incarnation();
         merge(remote, error -> {
-            if (context.rules.incarnation() != before && !passive) context.outbox.send(peer, context.rules.localAlive(), false);
+            if (context.rules.incarnation() != before && !passive)
+                context.outbox.send(peer, context.rules.localAlive(), false);
             onMerged.accept(error);
         });
     }
@@ -272,8 +274,8 @@ final class Memberlist {
 
     private void reap() {
         long retention = context.settings.timings.gossipToTheDeadNanos();
-        for (Node node :
-                context.nodes.reap(node -> context.now() - node.stateChangeNanos > retention && !context.isSelf(node.name)))
+        for (Node node : context.nodes.reap(
+                node -> context.now() - node.stateChangeNanos > retention && !context.isSelf(node.name)))
             context.reapedNodes.add(node.toWire());
     }
 

@@ -54,7 +54,8 @@ public final class MembershipEventAdapter {
     public void translate(SerfEvent event, Consumer<? super MembershipEvent> listener) {
         switch (event) {
             case SerfEvent.MembersChanged(SerfEvent.MemberEventType change, List<SerfEvent.MemberChange> members) -> {
-                for (SerfEvent.MemberChange entry : members) onMemberChange(change, entry.member(), entry.evidence(), listener);
+                for (SerfEvent.MemberChange entry : members)
+                    onMemberChange(change, entry.member(), entry.evidence(), listener);
             }
             case SerfEvent.Suspected(String node, Evidence evidence) ->
                 onSuspicionChange(MembershipEvent.Kind.SUSPECTED, Status.ALIVE, node, evidence, listener);
@@ -62,22 +63,24 @@ public final class MembershipEventAdapter {
                 onSuspicionChange(MembershipEvent.Kind.REFUTED, Status.SUSPECT, node, evidence, listener);
             case SerfEvent.WaitingForName(var holder, String waitingFor) -> {
                 TrackedMember tracked = membersByName.get(self);
-                if (tracked != null) listener.accept(nameConflict(withAddress(tracked, holder), tracked.member, true, holder));
+                if (tracked != null)
+                    listener.accept(nameConflict(withAddress(tracked, holder), tracked.member, true, holder));
             }
             case SerfEvent.NameConflict(String node, var first, var second, boolean ours) -> {
                 TrackedMember tracked = membersByName.get(node);
-                if (!ours && tracked != null) listener.accept(nameConflict(tracked.member, withAddress(tracked, second), false, second));
+                if (!ours && tracked != null)
+                    listener.accept(nameConflict(tracked.member, withAddress(tracked, second), false, second));
             }
             default -> {} // no equivalent membership event
         }
     }
 
     private static Member withAddress(TrackedMember tracked, NodeAddress address) {
-        return tracked.member.at(address.address(), tracked.member.incarnation());
+        return tracked.member.withAddress(address.address(), tracked.member.incarnation());
     }
 
     private static MembershipEvent nameConflict(Member winner, Member loser, boolean selfLost, NodeAddress from) {
-        return new MembershipEvent.Duplicate(winner, loser, selfLost, from.address());
+        return new MembershipEvent.NameConflict(winner, loser, selfLost, from.address());
     }
 
     private void onSuspicionChange(
@@ -89,12 +92,15 @@ public final class MembershipEventAdapter {
         TrackedMember tracked = membersByName.get(node);
         if (tracked == null || tracked.member.status() != expected) return;
         Member before = tracked.member;
-        tracked.change(before.as(evidence.status(), evidence.incarnation()), evidence);
+        tracked.change(before.withStatus(evidence.status(), evidence.incarnation()), evidence);
         listener.accept(new MembershipEvent.MemberChanged(kind, tracked.member, before, evidence));
     }
 
     private void onMemberChange(
-            SerfEvent.MemberEventType change, SerfMember member, Evidence evidence, Consumer<? super MembershipEvent> listener) {
+            SerfEvent.MemberEventType change,
+            SerfMember member,
+            Evidence evidence,
+            Consumer<? super MembershipEvent> listener) {
         Member updated;
         try {
             updated = member(member, evidence);
@@ -111,10 +117,13 @@ public final class MembershipEventAdapter {
             case UPDATE -> MembershipEvent.Kind.UPDATED;
             case LEAVE -> MembershipEvent.Kind.LEFT;
             case FAILED -> MembershipEvent.Kind.FAILED;
-            case REAP -> MembershipEvent.Kind.FORGOTTEN;
+            case REAP -> MembershipEvent.Kind.REAPED;
         };
         if (change == SerfEvent.MemberEventType.REAP) membersByName.remove(member.name());
-        else membersByName.computeIfAbsent(member.name(), name -> new TrackedMember(updated)).change(updated, evidence);
+        else
+            membersByName
+                    .computeIfAbsent(member.name(), name -> new TrackedMember(updated))
+                    .change(updated, evidence);
         listener.accept(new MembershipEvent.MemberChanged(kind, updated, before, evidence));
     }
 

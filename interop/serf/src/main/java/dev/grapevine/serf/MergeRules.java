@@ -230,7 +230,8 @@ final class MergeRules {
                 node, evidence(node, status, dead.from(), reporters, context.prober.healthScore(), reason));
     }
 
-    private Evidence evidence(Node node, Status status, String source, List<String> reporters, int health, String reason) {
+    private Evidence evidence(
+            Node node, Status status, String source, List<String> reporters, int health, String reason) {
         List<String> others =
                 reporters.stream().filter(reporter -> !reporter.equals(source)).toList();
         return new Evidence(

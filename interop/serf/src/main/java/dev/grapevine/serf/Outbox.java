@@ -142,7 +142,12 @@ final class Outbox {
         List<Bytes> serfMessages = new ArrayList<>();
         int used = 0;
         for (BroadcastQueue serfQueue : context.queues)
-            used += serfQueue.take(n, context.delegate.broadcastsToSkip(to, serfQueue), COMPOUND_PART_BYTES + 1, budget - used, serfMessages);
+            used += serfQueue.take(
+                    n,
+                    context.delegate.broadcastsToSkip(to, serfQueue),
+                    COMPOUND_PART_BYTES + 1,
+                    budget - used,
+                    serfMessages);
         for (Bytes message : serfMessages) parts.add(userMessage(message));
         return used;
     }

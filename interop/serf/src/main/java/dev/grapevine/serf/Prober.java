@@ -2,8 +2,8 @@ package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Observation;
-import dev.grapevine.membership.Outcome;
-import dev.grapevine.membership.Path;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.ProbeType;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
@@ -94,7 +94,8 @@ final class Prober {
 
     private void probe(Node target) {
         long now = context.now();
-        Probe probe = new Probe(target, nextSeqNo(), now, now + (healthScore + 1) * context.settings.timings.probeNanos());
+        Probe probe =
+                new Probe(target, nextSeqNo(), now, now + (healthScore + 1) * context.settings.timings.probeNanos());
         current = probe;
         Message.Ping ping = ping(probe.seqNo, target.name);
         if (target.state == PushPull.State.SUSPECT) pingSuspect(target, ping);
@@ -160,7 +161,8 @@ final class Prober {
         Probe probe = current;
         if (probe == null || probe.seqNo != seqNo) return;
         current = null;
-        if (probe.expectedNacks > 0) adjustHealthScore(probe.expectedNacks - Math.min(probe.nacks, probe.expectedNacks));
+        if (probe.expectedNacks > 0)
+            adjustHealthScore(probe.expectedNacks - Math.min(probe.nacks, probe.expectedNacks));
         else adjustHealthScore(1);
         Node target = probe.target;
         target.failedProbe = observations(probe);
@@ -173,12 +175,15 @@ final class Prober {
     private List<Observation> observations(Probe probe) {
         long elapsed = context.now() - probe.sentNanos;
         List<Observation> observations = new ArrayList<>();
-        observations.add(new Observation(context.settings.name, Path.DATAGRAM, "", Outcome.TIMEOUT, probe.sentNanos, elapsed));
-        Outcome outcome = probe.nacks == probe.relays.size() ? Outcome.NACK : Outcome.TIMEOUT;
+        observations.add(new Observation(
+                context.settings.name, ProbeType.UDP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
+        ProbeResult outcome = probe.nacks == probe.relays.size() ? ProbeResult.NACK : ProbeResult.TIMEOUT;
         for (String relay : probe.relays)
-            observations.add(new Observation(context.settings.name, Path.RELAY, relay, outcome, probe.sentNanos, elapsed));
+            observations.add(new Observation(
+                    context.settings.name, ProbeType.INDIRECT, relay, outcome, probe.sentNanos, elapsed));
         if (probe.tcpFallbackSent)
-            observations.add(new Observation(context.settings.name, Path.STREAM, "", Outcome.TIMEOUT, probe.sentNanos, elapsed));
+            observations.add(new Observation(
+                    context.settings.name, ProbeType.TCP, "", ProbeResult.TIMEOUT, probe.sentNanos, elapsed));
         return observations;
     }
 
@@ -248,7 +253,8 @@ final class Prober {
     void onAck(Message.Ack ack) {
         Probe probe = current;
         if (probe != null && probe.seqNo == ack.seqNo()) {
-            if (probe.direct) context.delegate.onPingComplete(probe.target, context.now() - probe.sentNanos, ack.payload());
+            if (probe.direct)
+                context.delegate.onPingComplete(probe.target, context.now() - probe.sentNanos, ack.payload());
             succeeded(probe);
             return;
         }

@@ -1,7 +1,7 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.msgpack.MaxEntries;
 import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.msgpack.MaxEntries;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +24,9 @@ public record PushPullState(
     /** Twice the size of Serf's event buffer. Keeps a peer from making us allocate an object per byte it sends. */
     static final int MAX_EVENTS = 1024;
 
-    public record Slot(long lTime, @MaxEntries(PushPullState.MAX_EVENTS) List<BufferedEvent> events) {}
+    public record Slot(
+            long lTime,
+            @MaxEntries(PushPullState.MAX_EVENTS) List<BufferedEvent> events) {}
 
     public record BufferedEvent(String name, @Nullable Bytes payload) {}
 

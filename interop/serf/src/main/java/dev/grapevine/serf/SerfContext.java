@@ -5,9 +5,9 @@ import dev.grapevine.core.Effects;
 import dev.grapevine.core.Timers;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Status;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.Versions;
 import dev.grapevine.serf.memberlist.WireSettings;
@@ -142,11 +142,11 @@ final class SerfContext {
     }
 
     void complete(long id, Object result) {
-        effects.add(new Effect.Answer(id, result));
+        effects.add(new Effect.Complete(id, result));
     }
 
     void reject(long id, String reason) {
-        effects.add(new Effect.Refuse(id, reason));
+        effects.add(new Effect.Reject(id, reason));
     }
 
     /**

@@ -130,7 +130,8 @@ final class SerfDelegate {
     }
 
     private boolean onLeaveIntent(SerfMessage.Leave leave) {
-        return context.members.onLeaveIntent(leave, context.leaveCoordinator.isLeaving(), () -> context.broadcastJoin(0));
+        return context.members.onLeaveIntent(
+                leave, context.leaveCoordinator.isLeaving(), () -> context.broadcastJoin(0));
     }
 
     void onUserMessage(Bytes payload) {
@@ -196,8 +197,8 @@ final class SerfDelegate {
     @Nullable
     Bytes ackPayload(Address prober) {
         if (!context.settings.coordinates) return null;
-        return coordinateThrottle.shouldSend(prober, vivaldi.own())
-                ? WireCoordinate.of(vivaldi.own()).payload()
+        return coordinateThrottle.shouldSend(prober, vivaldi.coordinate())
+                ? WireCoordinate.of(vivaldi.coordinate()).payload()
                 : null;
     }
 
@@ -206,12 +207,12 @@ final class SerfDelegate {
         Coordinate other = WireCoordinate.read(payload);
         if (other == null || !vivaldi.update(node.name, other, rttNanos)) return;
         coordinates.put(node.name, other);
-        coordinates.put(context.settings.name, vivaldi.own());
+        coordinates.put(context.settings.name, vivaldi.coordinate());
     }
 
     @Nullable
     Coordinate coordinate(String node) {
-        return context.isSelf(node) && context.settings.coordinates ? vivaldi.own() : coordinates.get(node);
+        return context.isSelf(node) && context.settings.coordinates ? vivaldi.coordinate() : coordinates.get(node);
     }
 
     long coordinateResets() {
@@ -220,7 +221,7 @@ final class SerfDelegate {
 
     void removeCoordinate(String node) {
         coordinates.remove(node);
-        vivaldi.forget(node);
+        vivaldi.remove(node);
     }
 
     boolean allows(String name, NodeAddress address, @Nullable Bytes meta) {

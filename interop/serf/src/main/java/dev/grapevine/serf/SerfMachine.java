@@ -45,12 +45,12 @@ public final class SerfMachine implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         context.begin(nowNanos, effects);
         if (context.leaveCoordinator.hasLeft()) {
-            if (input instanceof Input.Commanded(long id, SerfCommand command) && !handleReadOnly(id, command))
+            if (input instanceof Input.CommandReceived(long id, SerfCommand command) && !handleReadOnly(id, command))
                 context.reject(id, "this node has left or was stopped");
             return;
         }
         if (!started) start();
-        if (input instanceof Input.Commanded commanded) {
+        if (input instanceof Input.CommandReceived commanded) {
             if (!(commanded.command() instanceof SerfCommand command))
                 throw new IllegalArgumentException("unsupported command: " + commanded.command());
             onCommand(commanded.id(), command);
@@ -74,7 +74,8 @@ public final class SerfMachine implements Machine {
         SerfSettings settings = context.settings;
         context.memberlist.start(TagCodec.encode(tags, settings.protocol));
         context.timers.set(Timer.Singleton.REAP, context.now() + REAP_NANOS);
-        context.timers.set(Timer.Singleton.RECONNECT, context.jittered(settings.reconnectNanos) + settings.reconnectNanos / 2);
+        context.timers.set(
+                Timer.Singleton.RECONNECT, context.jittered(settings.reconnectNanos) + settings.reconnectNanos / 2);
         context.timers.set(Timer.Singleton.CHECK_QUEUES, context.now() + QUEUE_CHECK_NANOS);
         context.joiner.rejoin();
     }
@@ -137,7 +138,8 @@ public final class SerfMachine implements Machine {
                 context.joiner.stop();
                 context.leaveCoordinator.leave(id);
             }
-            case SerfCommand.ForceLeave(String node, boolean prune) -> context.leaveCoordinator.forceLeave(id, node, prune);
+            case SerfCommand.ForceLeave(String node, boolean prune) ->
+                context.leaveCoordinator.forceLeave(id, node, prune);
             case SerfCommand.SetTags(Map<String, String> newTags) -> setTags(id, new LinkedHashMap<>(newTags));
             case SerfCommand.SendUserEvent event -> context.events.send(id, event);
             case SerfCommand.Query query -> sendQuery(id, query);
@@ -203,7 +205,8 @@ public final class SerfMachine implements Machine {
             return;
         }
         tags = newTags;
-        long operation = context.leaveCoordinator.trackBroadcast(() -> context.complete(id, SerfCommand.Done.DONE), null);
+        long operation =
+                context.leaveCoordinator.trackBroadcast(() -> context.complete(id, SerfCommand.Done.DONE), null);
         context.rules.announce(meta, () -> context.leaveCoordinator.finished(operation));
         if (!context.members.hasOthersAlive()) context.leaveCoordinator.finished(operation);
     }

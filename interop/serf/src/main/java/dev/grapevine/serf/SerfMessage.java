@@ -1,13 +1,13 @@
 package dev.grapevine.serf;
 
-import dev.grapevine.serf.msgpack.Signed;
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

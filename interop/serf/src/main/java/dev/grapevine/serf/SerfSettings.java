@@ -92,8 +92,7 @@ public final class SerfSettings implements Cloneable {
      * @throws IllegalArgumentException unless it is in {@code 2..5}
      */
     public SerfSettings protocol(int protocol) {
-        if (protocol < 2 || protocol > 5)
-            throw new IllegalArgumentException("protocol must be in 2..5: " + protocol);
+        if (protocol < 2 || protocol > 5) throw new IllegalArgumentException("protocol must be in 2..5: " + protocol);
         this.protocol = protocol;
         return this;
     }

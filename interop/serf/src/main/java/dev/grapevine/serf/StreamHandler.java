@@ -209,7 +209,8 @@ final class StreamHandler {
             }
             case StreamDecoder.Outcome.Invalid(String reason, String reply) -> {
                 rejected++;
-                if (stream.request == null && reply != null) write(stream.id, codec.encode(new Message.Err(reply), false));
+                if (stream.request == null && reply != null)
+                    write(stream.id, codec.encode(new Message.Err(reply), false));
                 context.memberlistWarn("failed to receive: " + reason + " from=" + stream.peer);
                 finish(stream, reason);
             }

@@ -1,7 +1,6 @@
 package dev.grapevine.serf;
 
 import dev.grapevine.core.Address;
-import org.jspecify.annotations.Nullable;
 
 /** The timers of a node. */
 sealed interface Timer {

@@ -29,8 +29,10 @@ final class UnknownSenders {
 
     /** Handles the source address of a valid packet. */
     void onPacket(Address from) {
-        if (context.memberlist.isInactive() || context.nodes.containsAddress(from) || waiting || context.now() < notBeforeNanos)
-            return;
+        if (context.memberlist.isInactive()
+                || context.nodes.containsAddress(from)
+                || waiting
+                || context.now() < notBeforeNanos) return;
         Backoff previous = backoffs.get(from);
         if (previous != null && context.now() < previous.notBeforeNanos) return;
         waiting = true;
@@ -57,6 +59,7 @@ final class UnknownSenders {
         backoffs.remove(address);
         long delay = context.settings.timings.pushPullNanos() << doublings;
         backoffs.put(address, new Backoff(doublings, context.now() + delay));
-        if (backoffs.size() > MAX_TRACKED) backoffs.remove(backoffs.keySet().iterator().next());
+        if (backoffs.size() > MAX_TRACKED)
+            backoffs.remove(backoffs.keySet().iterator().next());
     }
 }

@@ -49,7 +49,8 @@ public record WireCoordinate(
     public static @Nullable Coordinate read(@Nullable Bytes payload) {
         if (payload == null || payload.size() == 0 || payload.at(0) != VERSION) return null;
         try {
-            return RecordCodec.read(WireCoordinate.class, new MsgPackReader(payload.slice(1))).coordinate();
+            return RecordCodec.read(WireCoordinate.class, new MsgPackReader(payload.slice(1)))
+                    .coordinate();
         } catch (MalformedMessageException e) {
             return null;
         }

@@ -27,7 +27,9 @@ class ClusterTest {
     private static void assertNobodyFailed(TestCluster cluster) {
         for (Member member : cluster.members)
             for (SerfEvent.MembersChanged changed : member.seen(SerfEvent.MembersChanged.class))
-                assertThat(changed.change()).as("%s: %s", member, changed).isNotEqualTo(SerfEvent.MemberEventType.FAILED);
+                assertThat(changed.change())
+                        .as("%s: %s", member, changed)
+                        .isNotEqualTo(SerfEvent.MemberEventType.FAILED);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")

@@ -8,11 +8,11 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.serf.TestCluster.Member;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.Versions;
@@ -47,8 +47,8 @@ class FullExchangeTest {
 
     /** A peer sends {@code nodes} as its whole table. */
     private void exchange(Member with, List<PushPull.NodeState> nodes) {
-        StreamCodec codec =
-                new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
+        StreamCodec codec = new StreamCodec(
+                new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
         PushPull table = new PushPull(true, nodes, Bytes.EMPTY);
         cluster.give(with, new Input.StreamAccepted(-1000, SENDER));
         Bytes sealed = codec.encode(table, true);
@@ -185,13 +185,14 @@ class FullExchangeTest {
 
     /** The answer to a newcomer that knows {@code nodes}, when it joins. */
     private PushPull answer(Member with, List<PushPull.NodeState> nodes) {
-        StreamCodec codec =
-                new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
+        StreamCodec codec = new StreamCodec(
+                new WireSettings(Bytes.EMPTY, true, 1), new Encryptor(new Keyring(List.of()), cluster.random));
         PushPull table = new PushPull(true, nodes, Bytes.EMPTY);
         long now = cluster.now() - with.bornNanos;
         Effects effects = new Effects();
         with.machine.handle(new Input.StreamAccepted(-1000, SENDER), now, effects);
-        with.machine.handle(new Input.StreamBytes(-1000, codec.encode(table, true).buffer()), now, effects);
+        with.machine.handle(
+                new Input.StreamBytes(-1000, codec.encode(table, true).buffer()), now, effects);
         with.machine.handle(new Input.Tick(), now, effects);
         for (Effect effect : effects.list())
             if (effect instanceof Effect.WriteStream(long stream, var bytes)

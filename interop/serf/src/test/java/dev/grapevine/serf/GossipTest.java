@@ -25,7 +25,8 @@ class GossipTest {
 
     @Test
     void gossipReachesEveryNodeOnceBeforeAnyNodeTwice() {
-        RoundRobin turns = new RoundRobin(RandomGeneratorFactory.of("L64X128MixRandom").create(1));
+        RoundRobin turns =
+                new RoundRobin(RandomGeneratorFactory.of("L64X128MixRandom").create(1));
         Node gone = node(0);
         turns.add(gone);
         for (int i = 1; i < 10; i++) turns.add(node(i));

@@ -9,12 +9,12 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
 import dev.grapevine.serf.TestCluster.Member;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Lzw;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.memberlist.PacketCodec;
-import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.Versions;
@@ -110,7 +110,7 @@ class HostileTest {
             }
             effects.clear();
         }
-        machine.handle(new Input.Commanded(1, new SerfCommand.Members()), now, effects);
+        machine.handle(new Input.CommandReceived(1, new SerfCommand.Members()), now, effects);
         assertThat(effects.list().toString()).contains("name=n1");
     }
 
@@ -121,7 +121,7 @@ class HostileTest {
         SerfMachine machine = new SerfMachine(TestCluster.settings("n1", TestCluster.address(1)), generator(3));
         Effects effects = new Effects();
         machine.handle(
-                new Input.Commanded(1, new SerfCommand.SendUserEvent("news", Bytes.of(news), false)), 0, effects);
+                new Input.CommandReceived(1, new SerfCommand.SendUserEvent("news", Bytes.of(news), false)), 0, effects);
         effects.clear();
         Bytes ping = Outbox.encode(new Message.Ping(7, "n1", null, 0, ""));
         machine.handle(new Input.Datagram(STRANGER, ByteBuffer.wrap(ping.array())), 1, effects);
@@ -166,7 +166,12 @@ class HostileTest {
         byte[] packed = new Lzw().compress(zeros, 0, zeros.length);
         assertThat(packed.length).isLessThan(zeros.length / 100);
         MsgPackWriter bomb = new MsgPackWriter(Encoding.GOSSIP);
-        bomb.octet(Message.COMPRESS).map(2).string("Algo").unsigned(0).string("Buf").bytes(Bytes.of(packed));
+        bomb.octet(Message.COMPRESS)
+                .map(2)
+                .string("Algo")
+                .unsigned(0)
+                .string("Buf")
+                .bytes(Bytes.of(packed));
         PacketCodec codec = new PacketCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
         assertThatThrownBy(() -> codec.decode(bomb.view(), new ArrayList<>()))
                 .isInstanceOf(MalformedMessageException.class)
@@ -178,7 +183,12 @@ class HostileTest {
         byte[] zeros = new byte[StreamCodec.MAX_DECOMPRESSED_BYTES + 1];
         MsgPackWriter bomb = new MsgPackWriter(Encoding.GOSSIP);
         Bytes packed = Bytes.of(new Lzw().compress(zeros, 0, zeros.length));
-        bomb.octet(Message.COMPRESS).map(2).string("Algo").unsigned(0).string("Buf").bytes(packed);
+        bomb.octet(Message.COMPRESS)
+                .map(2)
+                .string("Algo")
+                .unsigned(0)
+                .string("Buf")
+                .bytes(packed);
         StreamCodec codec = new StreamCodec(new WireSettings(Bytes.EMPTY, true, 1), noKeys());
         assertThat(new StreamDecoder(codec, false).feed(bomb.view()))
                 .isInstanceOfSatisfying(
@@ -265,8 +275,7 @@ class HostileTest {
     void aForgottenMemberReturnsOnlyByItsOwnMessages() {
         TestCluster cluster = new TestCluster(44);
         for (int i = 1; i <= 5; i++)
-            cluster.add(
-                    TestCluster.settings("n" + i, TestCluster.address(i)).reapAfterNanos(60 * SECOND, 60 * SECOND));
+            cluster.add(TestCluster.settings("n" + i, TestCluster.address(i)).reapAfterNanos(60 * SECOND, 60 * SECOND));
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
         Member failing = cluster.members.get(3);

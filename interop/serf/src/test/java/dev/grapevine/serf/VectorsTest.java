@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.coordinates.Coordinate;
 import dev.grapevine.coordinates.Vivaldi;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.Lzw;
 import dev.grapevine.serf.memberlist.Message;
 import dev.grapevine.serf.memberlist.PacketCodec;
 import dev.grapevine.serf.memberlist.PushPull;
-import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.StreamCodec;
 import dev.grapevine.serf.memberlist.StreamDecoder;
 import dev.grapevine.serf.memberlist.WireSettings;
@@ -218,8 +218,8 @@ class VectorsTest {
             boolean taken = vivaldi.update(
                     step.get("Node").asString(), other, step.get("RttNs").asLong());
             assertThat(taken).isEqualTo(step.get("Error").asString().isEmpty());
-            assertThat(vivaldi.own()).isEqualTo(coordinate(step.get("Result")));
-            assertThat(vivaldi.own().distanceNanos(other))
+            assertThat(vivaldi.coordinate()).isEqualTo(coordinate(step.get("Result")));
+            assertThat(vivaldi.coordinate().distanceNanos(other))
                     .isEqualTo(step.get("DistNs").asLong());
         }
     }

@@ -115,9 +115,9 @@ public final class Recording {
         return keys;
     }
 
-    /** Whether the recording has its beginning and its content. Without them it can only be read. */
+    /** Whether the recording has its beginning. Without it it can only be read. */
     public boolean canBeReplayed() {
-        return hasBeginning() && !header.redacted();
+        return hasBeginning();
     }
 
     /** Whether the recording still has its first input, which a replay needs. */
@@ -158,7 +158,7 @@ public final class Recording {
 
     /** The member changes that the machine published at the last input of {@link #next}, with their evidence. */
     public List<MembershipEvent> found() {
-        return decoder == null ? List.of() : decoder.found();
+        return decoder == null ? List.of() : decoder.membershipEvents();
     }
 
     /** The number of the last input of {@link #next}, from 0 at the start of the node. */

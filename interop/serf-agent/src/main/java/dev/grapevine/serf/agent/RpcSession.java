@@ -1,10 +1,10 @@
 package dev.grapevine.serf.agent;
 
 import dev.grapevine.coordinates.Coordinate;
-import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.Re2;
 import dev.grapevine.serf.SerfCommand;
 import dev.grapevine.serf.SerfMember;
+import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.memberlist.Versions;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
@@ -252,7 +252,9 @@ final class RpcSession {
                 .command(new SerfCommand.GetCoordinate(name), SerfCommand.CoordinateResult.class)
                 .join()
                 .coordinate();
-        return place == null ? RecordCodec.empty(RpcBody.Coordinate.class) : new RpcBody.Coordinate(WireCoordinate.of(place), true);
+        return place == null
+                ? RecordCodec.empty(RpcBody.Coordinate.class)
+                : new RpcBody.Coordinate(WireCoordinate.of(place), true);
     }
 
     /** Members as the RPC shows them. */

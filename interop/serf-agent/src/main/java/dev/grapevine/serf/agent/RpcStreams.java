@@ -90,8 +90,9 @@ final class RpcStreams {
             case SerfEvent.MembersChanged changed ->
                 new RpcBody.MemberEvent(
                         changed.change().wireName(),
-                        RpcSession.rpcMembers(
-                                changed.members().stream().map(MemberChange::member).toList()));
+                        RpcSession.rpcMembers(changed.members().stream()
+                                .map(MemberChange::member)
+                                .toList()));
             case SerfEvent.UserEventReceived user ->
                 new RpcBody.UserEvent(user.lTime(), user.name(), user.payload(), user.coalesce());
             case SerfEvent.QueryReceived query ->

@@ -11,7 +11,6 @@ import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encrypts and decrypts with a {@link Keyring}. The format is a version byte, a 12-byte nonce, the AES-GCM ciphertext
@@ -45,7 +44,6 @@ public final class Encryptor {
             throw new IllegalStateException("AES-GCM is not available", e);
         }
     }
-
 
     public Keyring keyring() {
         return keyring;

@@ -181,7 +181,8 @@ public final class Lzw {
 
         private int readCode() {
             while (bitCount < width) {
-                if (position == end) throw new MalformedMessageException("LZW data ends without an end code", end - from);
+                if (position == end)
+                    throw new MalformedMessageException("LZW data ends without an end code", end - from);
                 bits |= (in[position++] & 0xFF) << bitCount;
                 bitCount += 8;
             }
@@ -199,7 +200,8 @@ public final class Lzw {
             if (sequenceLength > maxBytes - size)
                 throw new MalformedMessageException("LZW output above " + maxBytes + " bytes", position - from);
             if (sequenceLength > out.length - size)
-                out = Arrays.copyOf(out, (int) Math.min(maxBytes, Math.max(size + (long) sequenceLength, 2L * out.length)));
+                out = Arrays.copyOf(out, (int)
+                        Math.min(maxBytes, Math.max(size + (long) sequenceLength, 2L * out.length)));
             int outputStart = size;
             if (code < CLEAR) out[size++] = (byte) code;
             // Copy byte by byte: the source may overlap the destination.

@@ -1,11 +1,11 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +74,8 @@ public sealed interface Message
      * @param sourceAddr where to send the ack; null for the packet's source
      * @param sourcePort where to send the ack; {@code 0} for the packet's source
      */
-    record Ping(@Unsigned(32) long seqNo, String node, @Nullable Bytes sourceAddr, int sourcePort, String sourceNode)
+    record Ping(
+            @Unsigned(32) long seqNo, String node, @Nullable Bytes sourceAddr, int sourcePort, String sourceNode)
             implements Message {}
 
     /** Asks the recipient to ping {@code node}. {@code nack} requests a {@link Nack} if the node does not respond. */
@@ -105,7 +106,8 @@ public sealed interface Message
             @Nullable Bytes addr,
             int port,
             @Nullable Bytes meta,
-            @Nullable Bytes vsn) implements Message {}
+            @Nullable Bytes vsn)
+            implements Message {}
 
     /** The node is dead, or has left if {@code from} is the node itself. */
     record Dead(@Unsigned(32) long incarnation, String node, String from) implements Message {}
@@ -121,7 +123,9 @@ public sealed interface Message
         switch (message) {
             case User(Bytes payload) -> out.octet(USER).raw(payload);
             case PushPull state -> state.write(out);
-            default -> RecordCodec.writeOmittingEmpty("Source", (Record) message, out.octet(TYPES.indexOf(message.getClass())));
+            default ->
+                RecordCodec.writeOmittingEmpty(
+                        "Source", (Record) message, out.octet(TYPES.indexOf(message.getClass())));
         }
     }
 

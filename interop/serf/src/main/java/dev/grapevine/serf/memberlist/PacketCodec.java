@@ -1,12 +1,12 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.zip.CRC32;
@@ -30,7 +30,8 @@ public final class PacketCodec {
     /** Messages as short as a ping or an ack do not compress. */
     private static final int MIN_COMPRESSIBLE_BYTES = 64;
 
-    private record Compressed(@Unsigned(8) int algo, @Nullable Bytes buf) {}
+    private record Compressed(
+            @Unsigned(8) int algo, @Nullable Bytes buf) {}
 
     private final WireSettings wire;
     private final Encryptor encryptor;
@@ -85,7 +86,8 @@ public final class PacketCodec {
     /** Returns the compressed message if that is shorter, otherwise {@code message}. */
     private ByteBuffer compress(ByteBuffer message) {
         if (message.remaining() < MIN_COMPRESSIBLE_BYTES) return message;
-        byte[] compressed = lzw.compress(message.array(), message.arrayOffset() + message.position(), message.remaining());
+        byte[] compressed =
+                lzw.compress(message.array(), message.arrayOffset() + message.position(), message.remaining());
         scratch.clear();
         writeCompressed(scratch, compressed);
         return scratch.size() < message.remaining() ? scratch.view() : message;

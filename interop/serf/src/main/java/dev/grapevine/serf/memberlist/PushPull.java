@@ -1,12 +1,12 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.msgpack.Signed;
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.MalformedMessageException;
 import dev.grapevine.serf.msgpack.MsgPackReader;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,8 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
         }
     }
 
-    private record Header(boolean join, @Signed long nodes, @Signed long userStateLen) {}
+    private record Header(
+            boolean join, @Signed long nodes, @Signed long userStateLen) {}
 
     /** Copies the list. */
     public PushPull {
@@ -105,8 +106,7 @@ public record PushPull(boolean join, List<NodeState> nodes, Bytes userState) imp
             Header header = RecordCodec.read(Header.class, in);
             long count = header.nodes;
             long bytes = header.userStateLen;
-            if (count < 0 || count > MAX_NODES)
-                throw new MalformedMessageException("invalid node count " + count, 0);
+            if (count < 0 || count > MAX_NODES) throw new MalformedMessageException("invalid node count " + count, 0);
             if (bytes < 0 || bytes > MAX_USER_STATE_BYTES)
                 throw new MalformedMessageException("invalid user state length " + bytes, 0);
             join = header.join;

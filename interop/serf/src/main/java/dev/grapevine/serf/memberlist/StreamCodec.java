@@ -1,10 +1,10 @@
 package dev.grapevine.serf.memberlist;
 
-import dev.grapevine.serf.msgpack.Signed;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.msgpack.Encoding;
 import dev.grapevine.serf.msgpack.MsgPackWriter;
 import dev.grapevine.serf.msgpack.RecordCodec;
+import dev.grapevine.serf.msgpack.Signed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -97,7 +97,9 @@ public final class StreamCodec {
         if (encryptor.keyring().isEmpty()) return out.raw(body, 0, body.length).toBytes();
         byte[] header = header(Encryptor.encryptedSize(wire.encryptionVersion(), body.length));
         byte[] encrypted = encryptor.encrypt(wire.encryptionVersion(), body, aad(header));
-        return out.raw(header, 0, header.length).raw(encrypted, 0, encrypted.length).toBytes();
+        return out.raw(header, 0, header.length)
+                .raw(encrypted, 0, encrypted.length)
+                .toBytes();
     }
 
     static byte[] header(int encryptedSize) {

@@ -52,7 +52,9 @@ public final class MsgPackWriter {
     private MsgPackWriter header(int count, int fix, int wide) {
         if (count < 0) throw new IllegalArgumentException("negative count " + count);
         if (count < 16) return octet(fix | count);
-        return count <= 0xFFFF ? octet(wide).bigEndian(count, 2) : octet(wide + 1).bigEndian(count, 4);
+        return count <= 0xFFFF
+                ? octet(wide).bigEndian(count, 2)
+                : octet(wide + 1).bigEndian(count, 4);
     }
 
     public MsgPackWriter string(String text) {
@@ -104,7 +106,8 @@ public final class MsgPackWriter {
     }
 
     public MsgPackWriter float64(double value) {
-        if (encoding == Encoding.GOSSIP_FLOAT32) return octet(0xCA).bigEndian(Float.floatToRawIntBits((float) value), 4);
+        if (encoding == Encoding.GOSSIP_FLOAT32)
+            return octet(0xCA).bigEndian(Float.floatToRawIntBits((float) value), 4);
         return octet(0xCB).bigEndian(Double.doubleToRawLongBits(value), 8);
     }
 

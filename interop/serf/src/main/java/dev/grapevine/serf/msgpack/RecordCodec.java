@@ -11,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,12 +209,14 @@ public final class RecordCodec {
             case Record record -> writeOmittingEmpty("-", record, out);
             case List<?> list -> {
                 out.list(list.size());
-                for (Object element : list) write(element instanceof Record record && isEmpty(record) ? null : element, limit, out);
+                for (Object element : list)
+                    write(element instanceof Record record && isEmpty(record) ? null : element, limit, out);
                 yield out;
             }
             case Map<?, ?> map -> {
                 out.map(map.size());
-                for (Map.Entry<?, ?> pair : map.entrySet()) write(pair.getValue(), limit, out.string((String) pair.getKey()));
+                for (Map.Entry<?, ?> pair : map.entrySet())
+                    write(pair.getValue(), limit, out.string((String) pair.getKey()));
                 yield out;
             }
             default -> throw new IllegalArgumentException("cannot encode a value of " + value.getClass());

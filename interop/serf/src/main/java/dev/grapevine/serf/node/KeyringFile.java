@@ -52,7 +52,8 @@ public final class KeyringFile {
     private static Bytes key(String text) throws IOException {
         byte[] key;
         try {
-            if (text.length() % 4 != 0) throw new IllegalArgumentException("invalid base64: length is not a multiple of 4");
+            if (text.length() % 4 != 0)
+                throw new IllegalArgumentException("invalid base64: length is not a multiple of 4");
             key = Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
             throw new IOException("Failed to decode key from keyring: " + e.getMessage());

@@ -7,9 +7,9 @@ import dev.grapevine.runtime.Host;
 import dev.grapevine.runtime.HostSettings;
 import dev.grapevine.runtime.Loop;
 import dev.grapevine.runtime.Sockets;
+import dev.grapevine.serf.MembershipEventAdapter;
 import dev.grapevine.serf.QueryKey;
 import dev.grapevine.serf.SerfCommand;
-import dev.grapevine.serf.MembershipEventAdapter;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfMember;
@@ -203,7 +203,8 @@ public final class SerfNode implements AutoCloseable {
     /** Adds a listener for user events with the given name. */
     public Registration onUserEvent(String expectedName, Consumer<SerfEvent.UserEventReceived> listener) {
         return onEvent(event -> {
-            if (event instanceof SerfEvent.UserEventReceived user && user.name().equals(expectedName)) listener.accept(user);
+            if (event instanceof SerfEvent.UserEventReceived user && user.name().equals(expectedName))
+                listener.accept(user);
         });
     }
 

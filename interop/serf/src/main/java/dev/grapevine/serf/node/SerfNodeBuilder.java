@@ -9,28 +9,23 @@ import dev.grapevine.serf.SerfSettings;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link SerfNode}. Every setting has a default. Not thread-safe. */
 public final class SerfNodeBuilder {
     public static final int DEFAULT_PORT = 7946;
-
 
     private @Nullable String name;
     private Address bind = Address.ipv4(0, DEFAULT_PORT);
@@ -132,7 +127,8 @@ public final class SerfNodeBuilder {
             try {
                 return InetAddress.getLocalHost().getHostName();
             } catch (UnknownHostException unknown) {
-                throw new IllegalStateException("cannot determine the host name; set the node name explicitly", unknown);
+                throw new IllegalStateException(
+                        "cannot determine the host name; set the node name explicitly", unknown);
             }
         }
     }
@@ -183,7 +179,6 @@ public final class SerfNodeBuilder {
             throw new IOException(cause.getMessage(), cause);
         }
     }
-
 
     private Address advertised(Address bound) throws IOException {
         if (advertise != null) return advertise.port() == 0 ? advertise.withPort(bound.port()) : advertise;

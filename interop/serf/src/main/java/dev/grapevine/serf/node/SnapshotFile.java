@@ -47,7 +47,8 @@ public final class SnapshotFile implements AutoCloseable {
             List<String> skipped = new ArrayList<>();
             String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
             int completeLength = text.lastIndexOf('\n') + 1; // anything after this is a torn write
-            this.state = Snapshot.replay(text.substring(0, completeLength).lines().toList(), rejoinAfterLeave, skipped);
+            this.state =
+                    Snapshot.replay(text.substring(0, completeLength).lines().toList(), rejoinAfterLeave, skipped);
             this.sizeBytes = channel.size();
             if (completeLength < text.length()) append("\n"); // terminate the partial line
             for (String line : skipped) onWarning.accept(parseWarning(line));
@@ -62,7 +63,8 @@ public final class SnapshotFile implements AutoCloseable {
         if (line.startsWith("alive: ")) return "Failed to parse address: " + line;
         for (String clock : List.of("clock", "event-clock", "query-clock"))
             if (line.startsWith(clock + ": "))
-                return "Failed to convert " + clock.replace('-', ' ') + " time: not a number: " + line.substring(clock.length() + 2);
+                return "Failed to convert " + clock.replace('-', ' ') + " time: not a number: "
+                        + line.substring(clock.length() + 2);
         return "Unrecognized snapshot line: " + line;
     }
 

@@ -1,9 +1,9 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.msgpack.Signed;
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.WireCoordinate;
 import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.msgpack.Signed;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

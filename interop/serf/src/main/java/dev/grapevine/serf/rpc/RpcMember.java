@@ -1,7 +1,7 @@
 package dev.grapevine.serf.rpc;
 
-import dev.grapevine.serf.msgpack.Unsigned;
 import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.msgpack.Unsigned;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

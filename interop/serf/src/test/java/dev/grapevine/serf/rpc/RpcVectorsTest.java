@@ -111,8 +111,8 @@ class RpcVectorsTest {
                 MsgPackReader in = new MsgPackReader(Bytes.of(bytes, 0, length));
                 int have = length;
                 assertThatThrownBy(() -> {
-                            RpcCommand command = RpcCommand.fromWireName(
-                                    RecordCodec.read(RpcFrames.Request.class, in).command());
+                            RpcCommand command = RpcCommand.fromWireName(RecordCodec.read(RpcFrames.Request.class, in)
+                                    .command());
                             command.readRequest(in);
                         })
                         .isInstanceOfSatisfying(MalformedMessageException.class, thrown -> {
