@@ -84,7 +84,7 @@ class AgentParityTest {
         try (RpcClient stream = real.client();
                 RpcClient sender = ours.client()) {
             stream.open(new RpcRequest.Stream("user"));
-            sender.ask(new RpcRequest.Event("hello", Bytes.utf8("x"), false));
+            sender.call(new RpcRequest.Event("hello", Bytes.utf8("x"), false));
             SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
         }
         assertThat(ours.output()).contains("Profile: " + profile);
@@ -144,7 +144,7 @@ class AgentParityTest {
                 RpcClient sender = ours.client()) {
             stream.open(new RpcRequest.Stream("user"));
             Bytes large = Bytes.utf8("x".repeat(9_000));
-            sender.ask(new RpcRequest.Event("large", large, false));
+            sender.call(new RpcRequest.Event("large", large, false));
             RpcBody received = SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
             assertThat(((RpcBody.UserEvent) received).payload()).isEqualTo(large);
         }

@@ -124,7 +124,7 @@ class FailedStartTest {
         args.addAll(List.of(flags.split(" ")));
         int status = SerfMain.run(new PrintWriter(out), new PrintWriter(out), Map.of(), args);
         assertThat(out.toString()).endsWith("==> " + why + "\n");
-        assertThat(status).isEqualTo(ClientCall.FAILED);
+        assertThat(status).isEqualTo(Invocation.FAILURE);
     }
 
     private static void bothSayTheSame(List<String> flags) throws Exception {

@@ -89,7 +89,7 @@ class RealSerfTest {
             // With a name of three letters and a Lamport time of one byte, 479 is the most that fits 512.
             for (int size : new int[] {0, 1, 31, 32, 255, 256, 479}) {
                 Bytes payload = Bytes.of("x".repeat(size).getBytes(java.nio.charset.StandardCharsets.UTF_8));
-                client.ask(new RpcRequest.Event("abc", payload, false));
+                client.call(new RpcRequest.Event("abc", payload, false));
                 RpcBody got = SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
                 Bytes arrived = ((RpcBody.UserEvent) got).payload();
                 assertThat(arrived == null ? 0 : arrived.size()).isEqualTo(size);
@@ -255,7 +255,7 @@ class RealSerfTest {
         try (RpcClient client = stays.client();
                 RpcClient stream = first.client()) {
             stream.open(new RpcRequest.Stream("user"));
-            client.ask(new RpcRequest.Event("old", null, false));
+            client.call(new RpcRequest.Event("old", null, false));
             SerfProcess.awaitRecord(stream, body -> body instanceof RpcBody.UserEvent);
         }
         // Ended, not killed: the real agent writes its last lines only when the next one comes, or at the end.
@@ -263,7 +263,7 @@ class RealSerfTest {
         assertThat(first.awaitExit()).isEqualTo(1);
         assertThat(read(snapshot)).contains("event-clock: 1\n");
         try (RpcClient client = stays.client()) {
-            client.ask(new RpcRequest.Event("missed", null, false));
+            client.call(new RpcRequest.Event("missed", null, false));
         }
         Path events = lab.folder.resolve("events");
         SerfProcess second = lab.startAt(
@@ -414,8 +414,8 @@ class RealSerfTest {
                 try (RpcClient rotating = real.client()) {
                     long seq = rotating.send(step);
                     for (int i = 0; i < 10; i++, sent++) {
-                        sender.ask(new RpcRequest.Event("from-ours", null, false));
-                        back.ask(new RpcRequest.Event("from-real", null, false));
+                        sender.call(new RpcRequest.Event("from-ours", null, false));
+                        back.call(new RpcRequest.Event("from-real", null, false));
                     }
                     RpcClient.Reply reply = rotating.next();
                     while (reply.seq() != seq) reply = rotating.next();

@@ -100,7 +100,7 @@ final class SerfComparison {
 
     private static boolean answers(String rpc) {
         try (RpcClient client = RpcClient.connect(rpc, "")) {
-            client.ask(new RpcRequest.Stats());
+            client.call(new RpcRequest.Stats());
             return true;
         } catch (UserError notYet) {
             return false;
@@ -202,7 +202,7 @@ final class SerfComparison {
                     });
                 }
                 long begin = System.nanoTime();
-                sender.ask(new RpcRequest.Event("e" + i, null, false));
+                sender.call(new RpcRequest.Event("e" + i, null, false));
                 if (!receipts.await(60, TimeUnit.SECONDS)) throw new AssertionError("an event did not reach everybody");
                 millis[i] = (System.nanoTime() - begin) / NANOS_PER_MILLI;
             }

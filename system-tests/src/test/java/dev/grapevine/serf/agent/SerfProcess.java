@@ -128,7 +128,7 @@ final class SerfProcess implements AutoCloseable {
         await("the RPC of " + name, Duration.ofSeconds(60), () -> {
             if (!process.isAlive()) throw new AssertionError(name + " ended: " + output());
             try (RpcClient client = client()) {
-                client.ask(new RpcRequest.Stats());
+                client.call(new RpcRequest.Stats());
                 return true;
             } catch (UserError notYet) {
                 return false;
@@ -152,7 +152,8 @@ final class SerfProcess implements AutoCloseable {
     /** Whether the agent knows the coordinate of {@code member}, which comes with the first probe. */
     boolean knowsPlaceOf(String member) {
         try (RpcClient client = client()) {
-            return ((RpcBody.Coordinate) Objects.requireNonNull(client.ask(new RpcRequest.GetCoordinate(member)))).ok();
+            return ((RpcBody.Coordinate) Objects.requireNonNull(client.call(new RpcRequest.GetCoordinate(member))))
+                    .ok();
         } catch (UserError busy) {
             return false;
         }
@@ -162,7 +163,7 @@ final class SerfProcess implements AutoCloseable {
     void awaitQuiet() {
         await(name + " is quiet", Duration.ofSeconds(60), () -> {
             try (RpcClient client = client()) {
-                RpcBody.Stats stats = (RpcBody.Stats) Objects.requireNonNull(client.ask(new RpcRequest.Stats()));
+                RpcBody.Stats stats = (RpcBody.Stats) Objects.requireNonNull(client.call(new RpcRequest.Stats()));
                 return "0"
                         .equals(stats.sections().getOrDefault("serf", Map.of()).get("intent_queue"));
             } catch (UserError busy) {
@@ -184,7 +185,7 @@ final class SerfProcess implements AutoCloseable {
 
     List<RpcMember> members() {
         try (RpcClient client = client()) {
-            return ((RpcBody.Members) Objects.requireNonNull(client.ask(new RpcRequest.Members()))).members();
+            return ((RpcBody.Members) Objects.requireNonNull(client.call(new RpcRequest.Members()))).members();
         } catch (UserError failed) {
             return List.of();
         }

@@ -10,16 +10,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of an agent, by the names of {@link AgentSetting}. Later sources win: defaults, then files in order,
- * then flags. As in the real agent, lists grow, tags merge, switches can only be turned on, and empty values change
- * nothing.
+ * The agent's configuration, keyed by {@link AgentSetting} name. Later sources win: defaults, then files in order, then
+ * flags. As in Serf, lists are appended, tags are merged, booleans can only be turned on, and empty values are ignored.
  */
 final class AgentConfig {
     private static final long MIN_NANOS = 1_000_000_000L;
 
     private final Map<String, Object> values = new LinkedHashMap<>();
 
-    /** Reads the flags alone. */
+    /** Parses the command-line flags. */
     static GoFlags flags(List<String> args) throws UserError {
         GoFlags flags = new GoFlags().list("config-file", "config-dir");
         for (AgentSetting setting : AgentSetting.flags())
@@ -33,110 +32,110 @@ final class AgentConfig {
         return flags;
     }
 
-    /** The settings from all sources. */
+    /** Merges the defaults, configuration files and flags. */
     static AgentConfig read(GoFlags flags) throws UserError {
         AgentConfig config = new AgentConfig();
         for (AgentSetting setting : AgentSetting.ALL)
-            if (!setting.byDefault().isEmpty()) config.set(setting.name(), setting.read(setting.byDefault()));
-        config.merge(ConfigFiles.read(flags.texts("config-file")));
-        AgentConfig given = new AgentConfig();
+            if (!setting.defaultValue().isEmpty()) config.set(setting.name(), setting.read(setting.defaultValue()));
+        config.merge(ConfigFiles.read(flags.strings("config-file")));
+        AgentConfig fromFlags = new AgentConfig();
         try {
             for (AgentSetting setting : AgentSetting.flags()) {
                 String flag = setting.flag();
-                given.set(
+                fromFlags.set(
                         setting.name(),
                         switch (setting.kind()) {
-                            case TEXT, DURATION -> setting.read(flags.text(flag));
-                            case TEXTS -> flags.texts(flag);
-                            case TAGS -> ClientCall.tags(flags.texts(flag));
+                            case TEXT, DURATION -> setting.read(flags.string(flag));
+                            case TEXTS -> flags.strings(flag);
+                            case TAGS -> Invocation.tags(flags.strings(flag));
                             case SWITCH -> flags.bool(flag);
                             case NUMBER -> flags.number(flag);
                         });
             }
-        } catch (UserError | IllegalArgumentException wrong) {
-            throw new UserError("Error: " + wrong.getMessage());
+        } catch (UserError | IllegalArgumentException e) {
+            throw new UserError("Error: " + e.getMessage());
         }
-        config.merge(given);
+        config.merge(fromFlags);
         return config;
     }
 
-    /** Sets a value of the type of its {@link AgentSetting.Kind}: String, List, Map, Boolean or Long. */
+    /** Sets a value whose type matches its {@link AgentSetting.Kind}: String, List, Map, Boolean or Long. */
     void set(String name, Object value) {
         values.put(name, value);
     }
 
-    void merge(AgentConfig later) {
-        later.values.forEach((name, value) -> {
+    void merge(AgentConfig overrides) {
+        overrides.values.forEach((name, value) -> {
             if (value instanceof List<?>) {
-                List<String> all = texts(name);
-                all.addAll(later.texts(name));
-                set(name, all);
+                List<String> merged = strings(name);
+                merged.addAll(overrides.strings(name));
+                set(name, merged);
             } else if (value instanceof Map<?, ?>) {
-                Map<String, String> all = tags();
-                all.putAll(later.tags());
-                set(name, all);
+                Map<String, String> merged = tags();
+                merged.putAll(overrides.tags());
+                set(name, merged);
             } else if (!value.equals("")
                     && !value.equals(0L)
-                    // Compression is the one switch that is on by default, so "off" must count.
+                    // Compression is the only boolean that defaults to true, so false must override it.
                     && (!value.equals(false) || name.equals("enable_compression"))
-                    && !(name.equals("protocol") && later.number(name) < 0)) set(name, value);
+                    && !(name.equals("protocol") && overrides.number(name) < 0)) set(name, value);
         });
     }
 
-    /** Checks settings that exclude each other, and completes those that depend on this computer. */
-    AgentConfig checked(Ui ui) throws UserError {
+    /** Rejects conflicting settings and fills in host-dependent defaults. */
+    AgentConfig validate(Ui ui) throws UserError {
         if (!has("node_name")) {
             try {
                 set("node_name", SerfNodeBuilder.hostName());
-            } catch (IllegalStateException unknown) {
-                throw new UserError("Error determining hostname: " + unknown.getMessage());
+            } catch (IllegalStateException e) {
+                throw new UserError("Error determining hostname: " + e.getMessage());
             }
         }
-        for (EventScript script : EventScript.parseAll(texts("event_handlers")))
-            if (!script.filter().isValid()) throw new UserError("Invalid event script: " + script.described());
+        for (EventScript script : EventScript.parseAll(strings("event_handlers")))
+            if (!script.filter().isValid()) throw new UserError("Invalid event script: " + script.description());
         if (has("mdns.interface")) {
             if (!has("discover")) throw new UserError("mDNS interface specified without enabling mDNS discovery");
-            if (interfaceOf(text("mdns.interface")) == null)
-                throw new UserError("Invalid mDNS network interface: route ip+net: no such network interface");
-            if (isOn("mdns.disable_ipv4") && isOn("mdns.disable_ipv6"))
+            if (interfaceOf(string("mdns.interface")) == null)
+                throw new UserError("Invalid mDNS network interface: " + string("mdns.interface"));
+            if (isEnabled("mdns.disable_ipv4") && isEnabled("mdns.disable_ipv6"))
                 throw new UserError("Invalid mDNS configuration: both IPv4 and IPv6 are disabled");
         }
         if (has("role")) {
             ui.output("Deprecation warning: 'Role' has been replaced with 'Tags'");
             Map<String, String> tags = tags();
-            tags.put("role", text("role"));
+            tags.put("role", string("role"));
             set("tags", tags);
         }
         atLeastOneSecond("retry_interval", "RetryInterval", ui);
         atLeastOneSecond("broadcast_timeout", "BroadcastTimeout", ui);
-        if (isOn("rejoin_after_leave") && !has("snapshot_path"))
+        if (isEnabled("rejoin_after_leave") && !has("snapshot_path"))
             ui.output("Warning: 'RejoinAfterLeave' enabled without snapshot file");
         return this;
     }
 
-    private void atLeastOneSecond(String name, String called, Ui ui) {
+    private void atLeastOneSecond(String name, String displayName, Ui ui) {
         if (number(name) >= MIN_NANOS) return;
         set(name, MIN_NANOS);
-        ui.output("Warning: '" + called + "' is too low. Setting to 1s");
+        ui.output("Warning: '" + displayName + "' is too low. Setting to 1s");
     }
 
     static @Nullable NetworkInterface interfaceOf(String name) {
         try {
             return NetworkInterface.getByName(name);
-        } catch (SocketException unknown) {
+        } catch (SocketException e) {
             return null;
         }
     }
 
-    String text(String name) {
+    String string(String name) {
         return values.get(name) instanceof String text ? text : "";
     }
 
     boolean has(String name) {
-        return !text(name).isEmpty();
+        return !string(name).isEmpty();
     }
 
-    List<String> texts(String name) {
+    List<String> strings(String name) {
         List<String> copy = new ArrayList<>();
         if (values.get(name) instanceof List<?> list) for (Object text : list) copy.add((String) text);
         return copy;
@@ -149,12 +148,12 @@ final class AgentConfig {
         return copy;
     }
 
-    boolean isOn(String name) {
+    boolean isEnabled(String name) {
         return Boolean.TRUE.equals(values.get(name));
     }
 
     boolean compression() {
-        return !isOn("disable-compression") && !Boolean.FALSE.equals(values.get("enable_compression"));
+        return !isEnabled("disable-compression") && !Boolean.FALSE.equals(values.get("enable_compression"));
     }
 
     long number(String name) {

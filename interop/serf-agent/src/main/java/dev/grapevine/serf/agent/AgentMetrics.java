@@ -15,25 +15,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the agent's figures to statsd and statsite, under the real agent's names. Events are counted as they happen;
- * sizes and traffic are read every ten seconds. The real agent's timings of single operations are missing.
+ * Sends metrics to statsd and statsite under Serf's names. Events are counted as they happen; queue depths and traffic
+ * are sampled every ten seconds. Serf's per-operation timers are not implemented.
  */
 final class AgentMetrics implements AutoCloseable {
     private static final long INTERVAL_SECONDS = 10;
     private static final String PREFIX = "serf-agent.";
 
-    /** Our counters, with the real agent's names. */
+    /** Maps our metric names to Serf's. */
     private static final Map<String, String> TRAFFIC = Map.of(
             "packet_bytes_sent", "memberlist.udp.sent",
             "packet_bytes_received", "memberlist.udp.received",
             "stream_bytes_sent", "memberlist.tcp.sent",
-            "packets_refused", "memberlist.udp.refused");
+            "packets_rejected", "memberlist.udp.refused");
 
     private final List<StatsSink> sinks;
     private final String host;
     private final Map<String, Long> last = new LinkedHashMap<>();
 
-    /** Sends to all of {@code sinks}, and closes them when it is closed. */
+    /** Creates a reporter that owns {@code sinks}. */
     AgentMetrics(List<StatsSink> sinks) {
         this.sinks = List.copyOf(sinks);
         this.host = hostName();
@@ -42,36 +42,36 @@ final class AgentMetrics implements AutoCloseable {
     private static String hostName() {
         try {
             return SerfNodeBuilder.hostName();
-        } catch (IllegalStateException nameless) {
+        } catch (IllegalStateException e) {
             return "unknown";
         }
     }
 
-    /** Starts to send an agent's figures to the configured servers; null if there are none. */
+    /** Starts reporting to the configured servers; returns null if there are none. */
     static @Nullable AgentMetrics start(AgentConfig config, SerfAgent agent, ScheduledExecutorService timer) {
         List<StatsSink> sinks = new ArrayList<>();
-        if (config.has("statsd_addr")) sinks.add(StatsSink.statsd(config.text("statsd_addr"), agent.log()));
-        if (config.has("statsite_addr")) sinks.add(StatsSink.statsite(config.text("statsite_addr"), agent.log()));
+        if (config.has("statsd_addr")) sinks.add(StatsSink.statsd(config.string("statsd_addr"), agent.log()));
+        if (config.has("statsite_addr")) sinks.add(StatsSink.statsite(config.string("statsite_addr"), agent.log()));
         if (sinks.isEmpty()) return null;
         AgentMetrics metrics = new AgentMetrics(sinks);
         agent.addHandler(metrics::onEvent);
-        agent.whenCounted(metrics::count);
-        timer.scheduleWithFixedDelay(() -> metrics.read(agent.node()), 1, INTERVAL_SECONDS, TimeUnit.SECONDS);
+        agent.onCount(metrics::count);
+        timer.scheduleWithFixedDelay(() -> metrics.sample(agent.node()), 1, INTERVAL_SECONDS, TimeUnit.SECONDS);
         return metrics;
     }
 
-    private void read(SerfNode node) {
+    private void sample(SerfNode node) {
         SerfStats stats;
         try {
             stats = node.stats();
-        } catch (RuntimeException closed) {
+        } catch (RuntimeException e) {
             return;
         }
-        TRAFFIC.forEach((ours, theirs) -> {
-            long now = stats.metrics().getOrDefault(ours, 0L);
-            Long before = last.put(ours, now);
-            long grown = now - (before == null ? 0 : before);
-            if (grown > 0) add(theirs, grown, StatsSink.Type.COUNTER);
+        TRAFFIC.forEach((key, serfName) -> {
+            long now = stats.metrics().getOrDefault(key, 0L);
+            Long previous = last.put(key, now);
+            long delta = now - (previous == null ? 0 : previous);
+            if (delta > 0) add(serfName, delta, StatsSink.Type.COUNTER);
         });
         add("serf.queue.Intent", stats.intentQueue(), StatsSink.Type.SAMPLE);
         add("serf.queue.Event", stats.eventQueue(), StatsSink.Type.SAMPLE);
@@ -83,22 +83,22 @@ final class AgentMetrics implements AutoCloseable {
         gauge("runtime.num_goroutines", ManagementFactory.getThreadMXBean().getThreadCount());
         long runs = 0;
         long millis = 0;
-        for (GarbageCollectorMXBean each : ManagementFactory.getGarbageCollectorMXBeans()) {
-            runs += Math.max(0, each.getCollectionCount());
-            millis += Math.max(0, each.getCollectionTime());
+        for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
+            runs += Math.max(0, collector.getCollectionCount());
+            millis += Math.max(0, collector.getCollectionTime());
         }
         gauge("runtime.total_gc_runs", runs);
         gauge("runtime.total_gc_pause_ns", millis * 1e6);
     }
 
-    /** Counts the events that an application receives. */
+    /** Counts an event delivered to the application. */
     void onEvent(SerfEvent event) {
         switch (event) {
             case SerfEvent.MembersChanged changed
             when changed.change() != SerfEvent.MemberEventType.REAP -> {
-                String what = changed.change().wireName().substring("member-".length());
+                String type = changed.change().wireName().substring("member-".length());
                 add(
-                        "serf.member." + (what.equals("leave") ? "left" : what),
+                        "serf.member." + (type.equals("leave") ? "left" : type),
                         changed.members().size(),
                         StatsSink.Type.COUNTER);
             }
@@ -111,12 +111,12 @@ final class AgentMetrics implements AutoCloseable {
                 count("serf.queries." + query.name());
             }
             default -> {
-                // not counted by the real agent
+                // Serf does not count the others
             }
         }
     }
 
-    /** Counts one of {@code name}. */
+    /** Increments a counter. */
     void count(String name) {
         add(name, 1, StatsSink.Type.COUNTER);
     }

@@ -11,11 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * One of the commands of {@code grapevine serf}, with its help. {@link #run} finds its code.
+ * A subcommand of {@code grapevine serf} with its help text.
  *
- * @param name as the user types it
- * @param synopsis the command in one line
- * @param help what {@code -help} prints; if it ends with a line end, the options that all clients share follow
+ * @param synopsis a one-line description
+ * @param help the output of {@code -help}; if it ends with a newline, the common options are appended
  */
 record ClientCommand(String name, String synopsis, String help) {
     private static final String COMMON = "  --json                     print JSON\n"
@@ -43,21 +42,21 @@ record ClientCommand(String name, String synopsis, String help) {
             new ClientCommand("force-leave", "Declare that a failed member has left", """
                 Usage: grapevine serf force-leave [options] name
 
-                  Marks a failed member as left, so that nobody tries to reach it again. A member that is alive
+                  Marks a failed member as left, which stops the reconnect attempts. A member that is alive
                   refutes this and stays.
 
                 Options:
 
-                  -prune                     forget the member altogether
+                  -prune                     also remove the member from the list
                 """),
-            new ClientCommand("info", "Print figures of the agent", """
+            new ClientCommand("info", "Print the agent's statistics", """
                 Usage: grapevine serf info [options]
 
                   Prints the agent's name, tags, handlers, clocks, queues and health.
 
                 Options:
 
-                  -format=text|json          how to print (text)
+                  -format=text|json          output format (text)
                 """),
             new ClientCommand("join", "Make the agent join a cluster", """
                 Usage: grapevine serf join [options] address ...
@@ -68,7 +67,7 @@ record ClientCommand(String name, String synopsis, String help) {
 
                   -replay                    also receive user events from before the join
                 """),
-            new ClientCommand("keygen", "Make an encryption key", """
+            new ClientCommand("keygen", "Generate an encryption key", """
                 Usage: grapevine serf keygen [--json]
 
                   Prints a random key of 32 bytes in base64, for 'serf agent -encrypt' and 'serf keys'.\
@@ -102,11 +101,11 @@ record ClientCommand(String name, String synopsis, String help) {
                 Options:
 
                   -detailed                  add protocol versions (text only)
-                  -format=text|json          how to print (text)
+                  -format=text|json          output format (text)
                   -name=REGEXP               only members whose whole name matches
                   -status=REGEXP             only members whose status matches: alive, leaving, left, failed
                   -tag KEY=REGEXP            only members whose tag matches; may be repeated
-                  -role=REGEXP               old form of -tag role=REGEXP
+                  -role=REGEXP               deprecated form of -tag role=REGEXP
                 """),
             new ClientCommand("monitor", "Follow the agent's log and events", """
                 Usage: grapevine serf monitor [options]
@@ -115,26 +114,26 @@ record ClientCommand(String name, String synopsis, String help) {
 
                 Options:
 
-                  -log-level=info            least level of log lines: trace, debug, info, warn, err
+                  -log-level=info            minimum log level: trace, debug, info, warn, err
                 """),
-            new ClientCommand("query", "Ask all members something", """
+            new ClientCommand("query", "Send a query to all members", """
                 Usage: grapevine serf query [options] name [payload]
 
-                  Sends a query to the members and prints who got it and what their handlers answered.
+                  Sends a query to the members and prints their acks and responses.
 
                 Options:
 
-                  -format=text|json          how to print (text)
-                  -node=NAME                 ask only this member; may be repeated
-                  -tag KEY=REGEXP            ask only members whose tag matches; may be repeated
+                  -format=text|json          output format (text)
+                  -node=NAME                 query only this member; may be repeated
+                  -tag KEY=REGEXP            query only members whose tag matches; may be repeated
                   -timeout=15s               how long to wait; by default it grows with the cluster
-                  -no-ack                    ask for no acknowledgements
-                  -relay-factor=N            have answers sent by way of N other members too, 0 to 255
+                  -no-ack                    do not request acks
+                  -relay-factor=N            also relay responses through N other members, 0 to 255
                 """),
             new ClientCommand("reachability", "Test whether all live members answer", """
                 Usage: grapevine serf reachability [options]
 
-                  Sends every member a query to acknowledge, and compares who did with who is said to be alive.
+                  Sends every member a query to acknowledge, and compares the acks with the list of alive members.
 
                 Options:
 
@@ -161,16 +160,15 @@ record ClientCommand(String name, String synopsis, String help) {
                 """),
             new ClientCommand("version", "Print the version", "Usage: grapevine serf version [--json]"));
 
-    /** The text that {@code -help} prints, without a line end. */
+    /** Returns the output of {@code -help}, without a trailing newline. */
     String usage() {
         if (name.equals("agent")) return help + "\n\n" + AgentSetting.helpText();
         return help.endsWith("\n") ? help + COMMON : help;
     }
 
-    /** Runs the command and returns the exit code: 0, or 1 after any error, as the real program does. */
-    int run(ClientCall call) {
+    /** Runs the command and returns the exit code: 0, or 1 after any error, as in Serf. */
+    int run(Invocation call) {
         try {
-            // No table of methods: the JVM would link all of them at each start.
             return switch (name) {
                 case "agent" -> AgentCommand.run(call);
                 case "event" -> event(call);
@@ -188,46 +186,46 @@ record ClientCommand(String name, String synopsis, String help) {
                 case "tags" -> tags(call);
                 default -> version(call);
             };
-        } catch (UserError wrong) {
-            return call.fail("Error: " + wrong.why());
+        } catch (UserError e) {
+            return call.fail("Error: " + e.reason());
         }
     }
 
-    private static int event(ClientCall call) {
+    private static int event(Invocation call) {
         call.flags.with("coalesce", true);
-        if (!call.parse()) return ClientCall.FAILED;
-        List<String> plain = call.flags.rest();
-        if (plain.isEmpty()) return call.misused("An event name must be specified.");
-        if (plain.size() > 2)
-            return call.misused("Too many command line arguments. Only a name and payload must be specified.");
-        Bytes payload = plain.size() == 2 ? Bytes.utf8(plain.get(1)) : null;
+        if (!call.parse()) return Invocation.FAILURE;
+        List<String> arguments = call.flags.positional();
+        if (arguments.isEmpty()) return call.usageError("An event name must be specified.");
+        if (arguments.size() > 2)
+            return call.usageError("Too many command line arguments. Only a name and payload must be specified.");
+        Bytes payload = arguments.size() == 2 ? Bytes.utf8(arguments.get(1)) : null;
         boolean coalesce = call.flags.bool("coalesce");
-        return call.talk("Error sending event: ", client -> {
-            client.ask(new RpcRequest.Event(plain.get(0), payload, coalesce));
-            String text = "Event '" + plain.get(0) + "' dispatched! Coalescing enabled: " + coalesce;
-            return call.done(text, "event", plain.get(0), "coalesce", coalesce);
+        return call.withClient("Error sending event: ", client -> {
+            client.call(new RpcRequest.Event(arguments.get(0), payload, coalesce));
+            String text = "Event '" + arguments.get(0) + "' dispatched! Coalescing enabled: " + coalesce;
+            return call.succeed(text, "event", arguments.get(0), "coalesce", coalesce);
         });
     }
 
-    private static int forceLeave(ClientCall call) {
+    private static int forceLeave(Invocation call) {
         call.flags.with("prune", false);
-        if (!call.parse()) return ClientCall.FAILED;
-        List<String> nodes = call.flags.rest();
-        if (nodes.size() != 1) return call.misused("A node name must be specified to force leave.");
+        if (!call.parse()) return Invocation.FAILURE;
+        List<String> nodes = call.flags.positional();
+        if (nodes.size() != 1) return call.usageError("A node name must be specified to force leave.");
         boolean prune = call.flags.bool("prune");
-        return call.talk("Error force leaving: ", client -> {
-            client.ask(new RpcRequest.ForceLeave(nodes.get(0), prune));
-            return call.done(null, "node", nodes.get(0), "prune", prune);
+        return call.withClient("Error force leaving: ", client -> {
+            client.call(new RpcRequest.ForceLeave(nodes.get(0), prune));
+            return call.succeed(null, "node", nodes.get(0), "prune", prune);
         });
     }
 
-    private static int info(ClientCall call) {
+    private static int info(Invocation call) {
         call.flags.with("format", "text");
-        if (!call.parse()) return ClientCall.FAILED;
-        return call.talk("Error querying agent: ", client -> {
+        if (!call.parse()) return Invocation.FAILURE;
+        return call.withClient("Error querying agent: ", client -> {
             Map<String, Map<String, String>> sections = new TreeMap<>();
             StringBuilder text = new StringBuilder();
-            client.ask(new RpcRequest.Stats(), RpcBody.Stats.class)
+            client.call(new RpcRequest.Stats(), RpcBody.Stats.class)
                     .sections()
                     .forEach((name, section) -> sections.put(name, GoJson.sorted(section)));
             sections.forEach((name, section) -> {
@@ -238,53 +236,53 @@ record ClientCommand(String name, String synopsis, String help) {
         });
     }
 
-    private static int join(ClientCall call) {
+    private static int join(Invocation call) {
         call.flags.with("replay", false);
-        if (!call.parse()) return ClientCall.FAILED;
-        List<String> addresses = call.flags.rest();
-        if (addresses.isEmpty()) return call.misused("At least one address to join must be specified.");
-        return call.talk("Error joining the cluster: ", client -> {
+        if (!call.parse()) return Invocation.FAILURE;
+        List<String> addresses = call.flags.positional();
+        if (addresses.isEmpty()) return call.usageError("At least one address to join must be specified.");
+        return call.withClient("Error joining the cluster: ", client -> {
             RpcRequest request = new RpcRequest.Join(addresses, call.flags.bool("replay"));
-            long reached = client.ask(request, RpcBody.Joined.class).num();
-            return call.done("Successfully joined cluster by contacting " + reached + " nodes.", "joined", reached);
+            long reached = client.call(request, RpcBody.Joined.class).num();
+            return call.succeed("Successfully joined cluster by contacting " + reached + " nodes.", "joined", reached);
         });
     }
 
-    private static int keygen(ClientCall call) {
-        if (!call.parse()) return ClientCall.FAILED;
+    private static int keygen(Invocation call) {
+        if (!call.parse()) return Invocation.FAILURE;
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
         String text = Base64.getEncoder().encodeToString(key);
-        return call.done(text, "key", text);
+        return call.succeed(text, "key", text);
     }
 
-    private static int leave(ClientCall call) {
-        if (!call.parse()) return ClientCall.FAILED;
-        return call.talk("Error leaving: ", client -> {
-            client.ask(new RpcRequest.Leave());
-            return call.done("Graceful leave complete", "left", true);
+    private static int leave(Invocation call) {
+        if (!call.parse()) return Invocation.FAILURE;
+        return call.withClient("Error leaving: ", client -> {
+            client.call(new RpcRequest.Leave());
+            return call.succeed("Graceful leave complete", "left", true);
         });
     }
 
-    private static int tags(ClientCall call) throws UserError {
+    private static int tags(Invocation call) throws UserError {
         call.flags.list("set").list("delete");
-        if (!call.parse()) return ClientCall.FAILED;
-        List<String> delete = call.flags.texts("delete");
-        Map<String, String> set = ClientCall.tags(call.flags.texts("set"));
+        if (!call.parse()) return Invocation.FAILURE;
+        List<String> delete = call.flags.strings("delete");
+        Map<String, String> set = Invocation.tags(call.flags.strings("set"));
         if (set.isEmpty() && delete.isEmpty()) {
             if (call.json()) return call.fail("nothing to set or delete");
             call.ui().output(call.command.usage());
-            return ClientCall.FAILED;
+            return Invocation.FAILURE;
         }
-        return call.talk("Error setting tags: ", client -> {
-            client.ask(new RpcRequest.Tags(set, delete));
-            return call.done("Successfully updated agent tags", "set", set, "deleted", delete);
+        return call.withClient("Error setting tags: ", client -> {
+            client.call(new RpcRequest.Tags(set, delete));
+            return call.succeed("Successfully updated agent tags", "set", set, "deleted", delete);
         });
     }
 
-    private static int version(ClientCall call) {
-        if (!call.parse()) return ClientCall.FAILED;
+    private static int version(Invocation call) {
+        if (!call.parse()) return Invocation.FAILURE;
         String text = "Grapevine " + Version.current() + "\nAgent Protocol: 5 (Understands back to: 2)";
-        return call.done(text, "version", Version.current(), "protocol_max", 5, "protocol_min", 2);
+        return call.succeed(text, "version", Version.current(), "protocol_max", 5, "protocol_min", 2);
     }
 }

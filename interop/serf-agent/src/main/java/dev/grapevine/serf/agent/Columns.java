@@ -3,11 +3,11 @@ package dev.grapevine.serf.agent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lays text out in columns as the real client does: two spaces between columns, the last one not padded. */
+/** Formats columns as the Serf CLI does: two spaces apart, with the last column unpadded. */
 final class Columns {
     private Columns() {}
 
-    /** One line per row, with columns as wide as needed. Blanks around cells are dropped. */
+    /** Returns one line per row. Cells are trimmed, and each column is as wide as its widest cell. */
     static String of(List<List<String>> rows) {
         List<Integer> widths = new ArrayList<>();
         for (List<String> row : rows) {

@@ -15,7 +15,7 @@ record EventFilter(String event, String name) {
     private static final Set<String> EVENTS = Set.of(
             "*", "member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query");
 
-    /** The filters of a comma-separated list; an empty one passes everything. */
+    /** Parses a comma-separated list; an empty string matches everything. */
     static List<EventFilter> parse(String text) {
         List<EventFilter> filters = new ArrayList<>();
         for (String part : (text.isEmpty() ? "*" : text).split(",", -1)) {
@@ -30,17 +30,17 @@ record EventFilter(String event, String name) {
         return EVENTS.contains(event);
     }
 
-    boolean passes(SerfEvent candidate) {
+    boolean matches(SerfEvent candidate) {
         return switch (candidate) {
             case SerfEvent.MembersChanged changed ->
                 event.equals("*") || event.equals(changed.change().wireName());
-            case SerfEvent.UserEventReceived user -> named("user", user.name());
-            case SerfEvent.QueryReceived query -> named("query", query.name());
+            case SerfEvent.UserEventReceived user -> matchesName("user", user.name());
+            case SerfEvent.QueryReceived query -> matchesName("query", query.name());
             default -> false;
         };
     }
 
-    private boolean named(String kind, String actual) {
+    private boolean matchesName(String kind, String actual) {
         return event.equals("*") || event.equals(kind) && (name.isEmpty() || name.equals(actual));
     }
 }

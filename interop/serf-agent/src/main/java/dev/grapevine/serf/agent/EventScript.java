@@ -3,9 +3,9 @@ package dev.grapevine.serf.agent;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A shell command that runs for the events that pass a filter. */
+/** A shell command that runs for events matching a filter. */
 record EventScript(EventFilter filter, String script) {
-    /** The scripts of {@code [filter=]command}: one for each filter. */
+    /** Parses {@code [filter=]command} into one script per filter. */
     static List<EventScript> parse(String text) {
         int equals = text.indexOf('=');
         String filters = equals < 0 ? "" : text.substring(0, equals);
@@ -21,8 +21,8 @@ record EventScript(EventFilter filter, String script) {
         return scripts;
     }
 
-    /** The handler's description in the real agent's messages. */
-    String described() {
+    /** Returns the description used in Serf's messages. */
+    String description() {
         String event = filter.name().isEmpty() ? filter.event() : filter.event() + ":" + filter.name();
         return "Event '" + event + "' invoking '" + script + "'";
     }

@@ -15,55 +15,53 @@ import java.util.Objects;
  */
 final class GoFlags {
     private final Map<String, Object> values = new LinkedHashMap<>();
-    private List<String> rest = List.of();
+    private List<String> positional = List.of();
 
-    /**
-     * Adds a flag. It takes what its default is: a text, true or false, a whole number (a {@code Long}), or a duration.
-     */
-    GoFlags with(String name, Object byDefault) {
-        values.put(name, byDefault);
+    /** Declares a flag whose type is that of its default: String, Boolean, Long or Duration. */
+    GoFlags with(String name, Object defaultValue) {
+        values.put(name, defaultValue);
         return this;
     }
 
-    /** Adds a flag with a text that may be repeated; several names may fill one list. */
+    /** Declares a repeatable string flag; several names may share one list. */
     GoFlags list(String... names) {
         List<String> shared = new ArrayList<>();
         for (String name : names) values.put(name, shared);
         return this;
     }
 
-    /** Reads a command line. The message of the error is the real program's; it is empty if the user asked for help. */
+    /** Parses a command line. Error messages match Go's; the message is empty if the user asked for help. */
     void parse(List<String> args) throws UserError {
-        int at = 0;
-        while (at < args.size()) {
-            String arg = args.get(at);
+        int index = 0;
+        while (index < args.size()) {
+            String arg = args.get(index);
             if (arg.length() < 2 || arg.charAt(0) != '-') break;
-            at++;
+            index++;
             if (arg.equals("--")) break;
             String body = arg.substring(arg.charAt(1) == '-' ? 2 : 1);
             if (body.isEmpty() || body.charAt(0) == '-' || body.charAt(0) == '=')
                 throw new UserError("bad flag syntax: " + arg);
             int equals = body.indexOf('=');
             String name = equals < 0 ? body : body.substring(0, equals);
-            Object before = values.get(name);
-            if (before == null) {
+            Object current = values.get(name);
+            if (current == null) {
                 if (name.equals("help") || name.equals("h")) throw new UserError("");
                 throw new UserError("flag provided but not defined: -" + name);
             }
             String value;
             if (equals >= 0) value = body.substring(equals + 1);
-            else if (before instanceof Boolean) value = "true";
-            else if (at < args.size()) value = args.get(at++);
+            else if (current instanceof Boolean) value = "true";
+            else if (index < args.size()) value = args.get(index++);
             else throw new UserError("flag needs an argument: -" + name);
-            if (before instanceof List<?>) texts(name).add(value);
-            else values.put(name, read(name, before, value));
+            if (current instanceof List<?>) strings(name).add(value);
+            else values.put(name, read(name, current, value));
         }
-        rest = List.copyOf(args.subList(at, args.size()));
+        positional = List.copyOf(args.subList(index, args.size()));
     }
 
-    private static Object read(String name, Object before, String value) throws UserError {
-        if (before instanceof String) return value;
-        if (before instanceof Boolean)
+    private static Object read(String name, Object current, String value) throws UserError {
+        if (current instanceof String) return value;
+        if (current instanceof Boolean)
             return switch (value) {
                 case "1", "t", "T", "true", "TRUE", "True" -> true;
                 case "0", "f", "F", "false", "FALSE", "False" -> false;
@@ -72,8 +70,8 @@ final class GoFlags {
             };
         try {
             // Numbers may be hexadecimal or octal.
-            return before instanceof Long ? Long.decode(value) : Duration.ofNanos(GoDuration.parse(value));
-        } catch (IllegalArgumentException wrong) {
+            return current instanceof Long ? Long.decode(value) : Duration.ofNanos(GoDuration.parse(value));
+        } catch (IllegalArgumentException e) {
             throw new UserError("invalid value " + quoted(value) + " for flag -" + name + ": parse error");
         }
     }
@@ -82,12 +80,12 @@ final class GoFlags {
         return Objects.requireNonNull(values.get(name), name);
     }
 
-    String text(String name) {
+    String string(String name) {
         return (String) value(name);
     }
 
     @SuppressWarnings("unchecked")
-    List<String> texts(String name) {
+    List<String> strings(String name) {
         return (List<String>) value(name);
     }
 
@@ -95,28 +93,28 @@ final class GoFlags {
         return (Boolean) value(name);
     }
 
-    /** A whole number, or the nanoseconds of a duration. */
+    /** Returns an integer flag, or a duration flag in nanoseconds. */
     long number(String name) {
         return value(name) instanceof Duration time ? time.toNanos() : (Long) value(name);
     }
 
-    /** The plain arguments after the flags. */
-    List<String> rest() {
-        return rest;
+    /** Returns the positional arguments. */
+    List<String> positional() {
+        return positional;
     }
 
     static String quoted(String text) {
         return quoted(text, "\u007f", "\\x%02x");
     }
 
-    /** As above; also writes the characters in {@code others} by their numbers, in the form {@code number}. */
-    static String quoted(String text, String others, String number) {
+    /** Quotes a string, escaping control characters and those in {@code extraEscapes} with {@code escapeFormat}. */
+    static String quoted(String text, String extraEscapes, String escapeFormat) {
         StringBuilder out = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
-            int plain = "\"\\\n\t\r".indexOf(c);
-            if (plain >= 0) out.append('\\').append("\"\\ntr".charAt(plain));
-            else if (c < 0x20 || others.indexOf(c) >= 0) out.append(String.format(number, (int) c));
+            int simpleEscape = "\"\\\n\t\r".indexOf(c);
+            if (simpleEscape >= 0) out.append('\\').append("\"\\ntr".charAt(simpleEscape));
+            else if (c < 0x20 || extraEscapes.indexOf(c) >= 0) out.append(String.format(escapeFormat, (int) c));
             else out.append(c);
         }
         return out.append('"').toString();

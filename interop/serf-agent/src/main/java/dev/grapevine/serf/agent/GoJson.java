@@ -21,21 +21,21 @@ final class GoJson {
         this.indented = indented;
     }
 
-    /** The text of {@code value}; a {@link Map} keeps its order, so pass {@link #sorted} where Go would sort. */
+    /** Returns indented JSON. A {@link Map} keeps its order, so use {@link #sorted} where Go would sort. */
     static String of(@Nullable Object value) {
         GoJson json = new GoJson(true);
         json.value(value, 0);
         return json.out.toString();
     }
 
-    /** The same on one line, for streams of documents. */
+    /** Returns JSON on a single line, for streaming output. */
     static String line(@Nullable Object value) {
         GoJson json = new GoJson(false);
         json.value(value, 0);
         return json.out.toString();
     }
 
-    /** A copy in the order in which Go prints a map. */
+    /** Returns a copy sorted by key, the order in which Go prints a map. */
     static <V> Map<String, V> sorted(Map<String, V> map) {
         return new TreeMap<>(map);
     }
@@ -48,16 +48,16 @@ final class GoJson {
             case Boolean bool -> out.append(bool);
             case List<?> list -> list(list, depth);
             case Map<?, ?> map -> map(map, depth);
-            default -> throw new IllegalArgumentException("no JSON for " + value.getClass());
+            default -> throw new IllegalArgumentException("unsupported JSON type: " + value.getClass());
         }
     }
 
     private void list(List<?> list, int depth) {
         out.append('[');
-        for (Iterator<?> each = list.iterator(); each.hasNext(); ) {
+        for (Iterator<?> iterator = list.iterator(); iterator.hasNext(); ) {
             line(depth + 1);
-            value(each.next(), depth + 1);
-            if (each.hasNext()) out.append(',');
+            value(iterator.next(), depth + 1);
+            if (iterator.hasNext()) out.append(',');
             else line(depth);
         }
         out.append(']');
@@ -65,13 +65,13 @@ final class GoJson {
 
     private void map(Map<?, ?> map, int depth) {
         out.append('{');
-        for (Iterator<? extends Map.Entry<?, ?>> each = map.entrySet().iterator(); each.hasNext(); ) {
-            Map.Entry<?, ?> entry = each.next();
+        for (Iterator<? extends Map.Entry<?, ?>> iterator = map.entrySet().iterator(); iterator.hasNext(); ) {
+            Map.Entry<?, ?> entry = iterator.next();
             line(depth + 1);
             text((String) entry.getKey());
             out.append(indented ? ": " : ":");
             value(entry.getValue(), depth + 1);
-            if (each.hasNext()) out.append(',');
+            if (iterator.hasNext()) out.append(',');
             else line(depth);
         }
         out.append('}');

@@ -6,30 +6,30 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 
-/** Splits, resolves and prints {@code host:port} as Go does, with Go's error texts. */
+/** Splits, resolves and formats {@code host:port} with the same syntax rules as Go. */
 final class HostPort {
     private static final Pattern SHORT_IP = Pattern.compile("\\d+(\\.\\d+){0,2}");
 
     private HostPort() {}
 
     /**
-     * Looks up an address that must name a port.
+     * Resolves an address that must include a port.
      *
-     * @param doing precedes the error text, for example {@code "listen tcp: "}
+     * @param errorPrefix a prefix for the error message, such as {@code "listen tcp: "}
      */
-    static InetSocketAddress parse(String text, String doing) throws UserError {
+    static InetSocketAddress parse(String text, String errorPrefix) throws UserError {
         try {
             String[] parts = split(text);
             return resolve(parts[0], parts[1]);
-        } catch (IllegalArgumentException wrong) {
-            throw new UserError(doing + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new UserError(errorPrefix + e.getMessage());
         }
     }
 
     /**
-     * Host and port of {@code host:port} or {@code [v6]:port}.
+     * Splits {@code host:port} or {@code [v6]:port}.
      *
-     * @throws IllegalArgumentException with Go's error text
+     * @throws IllegalArgumentException if the syntax is invalid
      */
     static String[] split(String text) {
         int colon = text.lastIndexOf(':');
@@ -49,9 +49,9 @@ final class HostPort {
     }
 
     /**
-     * The first address of a host, with a numeric port. An empty host is the wildcard.
+     * Resolves a host to its first address. An empty host is the wildcard address.
      *
-     * @throws IllegalArgumentException with Go's error text
+     * @throws IllegalArgumentException if the host is unknown or the port is invalid
      */
     static InetSocketAddress resolve(String host, String port) {
         int number;
@@ -70,7 +70,7 @@ final class HostPort {
         }
     }
 
-    /** Whether strangers may reach the address: it is no loopback, link-local or private one. */
+    /** Returns whether the address is public: not wildcard, loopback, link-local or private. */
     static boolean isPublic(Address address) {
         byte[] ip = address.ip();
         int first = ip[0] & 0xFF;
@@ -81,11 +81,11 @@ final class HostPort {
                 || first == 172 && (second & 0xF0) == 16
                 || first == 192 && second == 168
                 || first == 169 && second == 254
-                || first == 100 && (second & 0xC0) == 64); // shared by a provider's customers
+                || first == 100 && (second & 0xC0) == 64); // carrier-grade NAT
     }
 
-    /** {@code 127.0.0.1:7373} or {@code [::1]:7373}. */
-    static String text(InetSocketAddress at) {
-        return Address.of(at.getAddress().getAddress(), at.getPort()).toString();
+    /** Returns {@code 127.0.0.1:7373} or {@code [::1]:7373}. */
+    static String format(InetSocketAddress address) {
+        return Address.of(address.getAddress().getAddress(), address.getPort()).toString();
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code serf keys}. */
 final class KeysCommand {
-    /** The texts that each operation prints before, after, and when it fails. */
+    /** The start, success and failure messages of each operation. */
     private enum Operation {
         LIST(
                 "Asking all members for installed keys...",
@@ -26,14 +26,14 @@ final class KeysCommand {
                 "Error changing primary key: "),
         REMOVE("Removing key on all members...", "Successfully removed key!", "Error removing key: ");
 
-        private final String before;
-        private final String after;
-        private final String failed;
+        private final String startMessage;
+        private final String successMessage;
+        private final String errorPrefix;
 
-        Operation(String before, String after, String failed) {
-            this.before = before;
-            this.after = after;
-            this.failed = failed;
+        Operation(String startMessage, String successMessage, String errorPrefix) {
+            this.startMessage = startMessage;
+            this.successMessage = successMessage;
+            this.errorPrefix = errorPrefix;
         }
 
         private RpcRequest request(String key) {
@@ -48,56 +48,56 @@ final class KeysCommand {
 
     private KeysCommand() {}
 
-    static int run(ClientCall call) {
+    static int run(Invocation call) {
         call.flags.with("install", "").with("use", "").with("remove", "").with("list", false);
-        if (!call.parse()) return ClientCall.FAILED;
+        if (!call.parse()) return Invocation.FAILURE;
         call.useKeysPrefixes();
-        Operation wanted = call.flags.bool("list") ? Operation.LIST : null;
+        Operation selected = call.flags.bool("list") ? Operation.LIST : null;
         String key = "";
         for (Operation operation : List.of(Operation.INSTALL, Operation.USE, Operation.REMOVE)) {
-            String given = call.flags.text(operation.name().toLowerCase(Locale.ROOT));
-            if (given.isEmpty()) continue;
-            if (wanted != null) return call.fail("Only one of -install, -use, -remove, or -list allowed");
-            wanted = operation;
-            key = given;
+            String value = call.flags.string(operation.name().toLowerCase(Locale.ROOT));
+            if (value.isEmpty()) continue;
+            if (selected != null) return call.fail("Only one of -install, -use, -remove, or -list allowed");
+            selected = operation;
+            key = value;
         }
-        if (wanted == null) {
+        if (selected == null) {
             if (call.json()) return call.fail("one of -install, -use, -remove or -list is needed");
             call.ui().error(call.command.usage());
-            return ClientCall.FAILED;
+            return Invocation.FAILURE;
         }
-        Operation operation = wanted;
-        RpcRequest request = wanted.request(key);
-        return call.talk(wanted.failed, client -> {
-            if (!call.json()) call.ui().info(operation.before);
+        Operation operation = selected;
+        RpcRequest request = selected.request(key);
+        return call.withClient(selected.errorPrefix, client -> {
+            if (!call.json()) call.ui().info(operation.startMessage);
             RpcClient.Reply reply = client.exchange(request);
-            RpcBody.Keys answer = (RpcBody.Keys) reply.body();
-            if (!reply.error().isEmpty()) return failed(operation, reply.error(), answer, call);
-            return succeeded(operation, Objects.requireNonNull(answer), call);
+            RpcBody.Keys response = (RpcBody.Keys) reply.body();
+            if (!reply.error().isEmpty()) return failed(operation, reply.error(), response, call);
+            return succeeded(operation, Objects.requireNonNull(response), call);
         });
     }
 
-    private static int succeeded(Operation operation, RpcBody.Keys answer, ClientCall call) {
-        Map<String, Long> keys = answer.keys() == null ? Map.of() : new TreeMap<>(answer.keys());
-        if (call.json()) return call.done(null, "members", answer.numNodes(), "keys", keys);
-        call.ui().info(operation.after);
-        if (operation != Operation.LIST) return ClientCall.DONE;
+    private static int succeeded(Operation operation, RpcBody.Keys response, Invocation call) {
+        Map<String, Long> keys = response.keys() == null ? Map.of() : new TreeMap<>(response.keys());
+        if (call.json()) return call.succeed(null, "members", response.numNodes(), "keys", keys);
+        call.ui().info(operation.successMessage);
+        if (operation != Operation.LIST) return Invocation.SUCCESS;
         call.ui().output("");
         List<List<String>> rows = new ArrayList<>();
-        keys.forEach((key, count) -> rows.add(List.of(key, "[" + count + "/" + answer.numNodes() + "]")));
+        keys.forEach((key, count) -> rows.add(List.of(key, "[" + count + "/" + response.numNodes() + "]")));
         call.ui().output(Columns.of(rows));
-        return ClientCall.DONE;
+        return Invocation.SUCCESS;
     }
 
-    private static int failed(Operation operation, String error, RpcBody.@Nullable Keys answer, ClientCall call) {
+    private static int failed(Operation operation, String error, RpcBody.@Nullable Keys response, Invocation call) {
         Map<String, String> messages =
-                answer == null || answer.messages() == null ? Map.of() : new TreeMap<>(answer.messages());
+                response == null || response.messages() == null ? Map.of() : new TreeMap<>(response.messages());
         if (call.json()) {
             Map<String, Object> document = new LinkedHashMap<>();
-            document.put("error", operation.failed + error);
+            document.put("error", operation.errorPrefix + error);
             document.put("messages", messages);
             call.ui().output(GoJson.of(document));
-            return ClientCall.FAILED;
+            return Invocation.FAILURE;
         }
         if (!messages.isEmpty()) {
             List<List<String>> rows = new ArrayList<>();
@@ -105,6 +105,6 @@ final class KeysCommand {
             call.ui().error(Columns.of(rows));
         }
         call.ui().error("");
-        return call.fail(operation.failed + error);
+        return call.fail(operation.errorPrefix + error);
     }
 }

@@ -11,8 +11,8 @@ enum LogLevel {
     WARN,
     ERR;
 
-    /** The level of this name in any case, or null. */
-    static @Nullable LogLevel named(String name) {
+    /** Returns the level with this name, ignoring case, or null. */
+    static @Nullable LogLevel parse(String name) {
         for (LogLevel level : values()) if (level.name().equals(name.toUpperCase(Locale.ROOT))) return level;
         return null;
     }

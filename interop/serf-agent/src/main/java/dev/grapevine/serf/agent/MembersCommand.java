@@ -15,20 +15,21 @@ import org.jspecify.annotations.Nullable;
 final class MembersCommand {
     private MembersCommand() {}
 
-    static int run(ClientCall call) throws UserError {
+    static int run(Invocation call) throws UserError {
         call.flags.with("detailed", false).with("role", "").with("status", "").with("format", "text");
         call.flags.list("tag").with("name", "");
-        if (!call.parse()) return ClientCall.FAILED;
-        List<String> pairs = new ArrayList<>(call.flags.texts("tag"));
-        if (!call.flags.text("role").isEmpty()) {
+        if (!call.parse()) return Invocation.FAILURE;
+        List<String> pairs = new ArrayList<>(call.flags.strings("tag"));
+        if (!call.flags.string("role").isEmpty()) {
             if (!call.json()) call.ui().output("Deprecation warning: 'Role' has been replaced with 'Tags'");
-            pairs.add("role=" + call.flags.text("role"));
+            pairs.add("role=" + call.flags.string("role"));
         }
-        Map<String, String> tags = ClientCall.tags(pairs);
-        return call.talk("Error retrieving members: ", client -> {
+        Map<String, String> tags = Invocation.tags(pairs);
+        return call.withClient("Error retrieving members: ", client -> {
             RpcRequest request =
-                    new RpcRequest.MembersFiltered(tags, call.flags.text("status"), call.flags.text("name"));
-            List<RpcMember> members = client.ask(request, RpcBody.Members.class).members();
+                    new RpcRequest.MembersFiltered(tags, call.flags.string("status"), call.flags.string("name"));
+            List<RpcMember> members =
+                    client.call(request, RpcBody.Members.class).members();
             return call.formatted(json(members), text(members, call.flags.bool("detailed")));
         });
     }
@@ -66,7 +67,7 @@ final class MembersCommand {
             list.add(fields);
         }
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("members", list.isEmpty() ? null : list); // an absent list is null in the real program's document
+        document.put("members", list.isEmpty() ? null : list); // Serf prints null for an empty list
         return GoJson.of(document);
     }
 

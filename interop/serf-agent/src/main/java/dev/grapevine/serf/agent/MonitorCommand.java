@@ -15,33 +15,33 @@ import org.jspecify.annotations.Nullable;
 final class MonitorCommand {
     private MonitorCommand() {}
 
-    static int run(ClientCall call) {
+    static int run(Invocation call) {
         call.flags.with("log-level", "INFO");
-        if (!call.parse()) return ClientCall.FAILED;
-        return call.talk("", client -> {
-            CountDownLatch interrupted = ClientCall.interrupts(client::close);
+        if (!call.parse()) return Invocation.FAILURE;
+        return call.withClient("", client -> {
+            CountDownLatch interrupted = Invocation.onInterrupt(client::close);
             try {
                 client.send(new RpcRequest.Stream("*"));
-                long monitor = client.send(new RpcRequest.Monitor(call.flags.text("log-level")));
+                long monitor = client.send(new RpcRequest.Monitor(call.flags.string("log-level")));
                 return follow(client, monitor, call);
-            } catch (UserError ended) {
-                if (interrupted.getCount() == 0) return ClientCall.DONE;
+            } catch (UserError e) {
+                if (interrupted.getCount() == 0) return Invocation.SUCCESS;
                 if (call.json()) return call.fail("the agent ended the stream");
                 call.ui().info("");
                 call.ui()
                         .output("Remote side ended the monitor! This usually means that the\n"
                                 + "remote side has exited or crashed.");
-                return ClientCall.FAILED;
+                return Invocation.FAILURE;
             }
         });
     }
 
-    private static int follow(RpcClient client, long monitor, ClientCall call) throws UserError {
+    private static int follow(RpcClient client, long monitor, Invocation call) throws UserError {
         while (true) {
             RpcClient.Reply reply = client.next();
             if (!reply.error().isEmpty()) {
-                String what = reply.seq() == monitor ? "monitor" : "stream";
-                return call.fail("Error starting " + what + ": " + reply.error());
+                String kind = reply.seq() == monitor ? "monitor" : "stream";
+                return call.fail("Error starting " + kind + ": " + reply.error());
             }
             if (reply.body() instanceof RpcBody.Log line) {
                 if (call.json()) call.ui().output(GoJson.line(Map.of("Log", line.log())));
@@ -58,7 +58,7 @@ final class MonitorCommand {
         }
     }
 
-    /** Values as Go's {@code %#v} prints them after its MessagePack decoder. */
+    /** Formats a value as Go's {@code %#v} does after MessagePack decoding. */
     private static String goSyntax(@Nullable Object value) {
         return switch (value) {
             case null -> "<nil>";
@@ -68,12 +68,12 @@ final class MonitorCommand {
             case Bytes bytes -> "[]byte{" + hex(bytes) + "}";
             case List<?> list -> {
                 List<String> parts = new ArrayList<>();
-                for (Object each : list) parts.add(nested(each));
+                for (Object element : list) parts.add(nested(element));
                 yield "[]interface {}{" + String.join(", ", parts) + "}";
             }
             case Map<?, ?> map -> {
                 List<String> parts = new ArrayList<>();
-                map.forEach((key, each) -> parts.add(nested(key) + ":" + nested(each)));
+                map.forEach((key, element) -> parts.add(nested(key) + ":" + nested(element)));
                 yield "map[interface {}]interface {}{" + String.join(", ", parts) + "}";
             }
             default -> value.toString();
@@ -91,7 +91,7 @@ final class MonitorCommand {
         return String.join(", ", octets);
     }
 
-    /** The same for JSON: bytes become text, and addresses are readable. */
+    /** Converts a value for JSON output: bytes become strings and addresses are formatted. */
     private static @Nullable Object printable(@Nullable Object value) {
         return switch (value) {
             case null -> null;
@@ -99,8 +99,8 @@ final class MonitorCommand {
             case List<?> list -> list.stream().map(MonitorCommand::printable).toList();
             case Map<?, ?> map -> {
                 Map<String, @Nullable Object> copy = new LinkedHashMap<>();
-                map.forEach((key, each) -> copy.put(
-                        (String) key, key.equals("Addr") && each instanceof Bytes ip ? ip(ip) : printable(each)));
+                map.forEach((key, element) -> copy.put(
+                        (String) key, key.equals("Addr") && element instanceof Bytes ip ? ip(ip) : printable(element)));
                 yield copy;
             }
             default -> value;

@@ -16,44 +16,44 @@ import org.jspecify.annotations.Nullable;
 final class QueryCommand {
     private QueryCommand() {}
 
-    static int run(ClientCall call) throws UserError {
+    static int run(Invocation call) throws UserError {
         call.flags.list("node").list("tag").with("timeout", Duration.ZERO).with("no-ack", false);
         call.flags.with("format", "text").with("relay-factor", 0L);
-        if (!call.parse()) return ClientCall.FAILED;
-        Map<String, String> tags = ClientCall.tags(call.flags.texts("tag"));
-        List<String> plain = call.flags.rest();
-        if (plain.isEmpty()) return call.misused("A query name must be specified.");
-        if (plain.size() > 2)
-            return call.misused("Too many command line arguments. Only a name and payload must be specified.");
+        if (!call.parse()) return Invocation.FAILURE;
+        Map<String, String> tags = Invocation.tags(call.flags.strings("tag"));
+        List<String> arguments = call.flags.positional();
+        if (arguments.isEmpty()) return call.usageError("A query name must be specified.");
+        if (arguments.size() > 2)
+            return call.usageError("Too many command line arguments. Only a name and payload must be specified.");
         long relay = call.flags.number("relay-factor");
         if (relay < 0 || relay > 255) return call.fail("Relay factor must be between 0 and 255");
-        List<String> nodes = call.flags.texts("node");
+        List<String> nodes = call.flags.strings("node");
         var query = new RpcRequest.Query(
                 nodes.isEmpty() ? null : nodes,
                 tags,
                 !call.flags.bool("no-ack"),
                 (int) relay,
                 call.flags.number("timeout"),
-                plain.get(0),
-                plain.size() == 2 ? Bytes.utf8(plain.get(1)) : null);
-        return call.talk("Error sending query: ", client -> {
-            CountDownLatch interrupted = ClientCall.interrupts(client::close);
-            String format = call.json() ? "json" : call.flags.text("format");
+                arguments.get(0),
+                arguments.size() == 2 ? Bytes.utf8(arguments.get(1)) : null);
+        return call.withClient("Error sending query: ", client -> {
+            CountDownLatch interrupted = Invocation.onInterrupt(client::close);
+            String format = call.json() ? "json" : call.flags.string("format");
             if (!format.equals("text") && !format.equals("json")) return call.fail("Invalid format: " + format);
             try {
-                return ask(client, query, format.equals("json"), call.ui());
+                return runQuery(client, query, format.equals("json"), call.ui());
             } catch (UserError failure) {
-                if (interrupted.getCount() == 0) return ClientCall.FAILED;
+                if (interrupted.getCount() == 0) return Invocation.FAILURE;
                 throw failure;
             }
         });
     }
 
-    private static int ask(RpcClient client, RpcRequest.Query query, boolean json, Ui ui) throws UserError {
+    private static int runQuery(RpcClient client, RpcRequest.Query query, boolean json, Ui ui) throws UserError {
         long seq = client.open(query);
         if (!json) ui.output("Query '" + query.name() + "' dispatched");
         List<String> acks = new ArrayList<>();
-        List<String> answers = new ArrayList<>();
+        List<String> payloads = new ArrayList<>();
         Map<String, String> responses = new TreeMap<>();
         client.records(seq, record -> {
             if (record.type().equals(RpcBody.QueryRecord.ACK)) {
@@ -61,9 +61,9 @@ final class QueryCommand {
                 if (!json) ui.info("Ack from '" + record.from() + "'");
             } else {
                 String text = record.payload() == null ? "" : record.payload().asString();
-                answers.add(text);
+                payloads.add(text);
                 responses.put(record.from(), text);
-                if (!json) ui.info("Response from '" + record.from() + "': " + withoutLineEnd(text));
+                if (!json) ui.info("Response from '" + record.from() + "': " + stripNewline(text));
             }
         });
         if (json) {
@@ -71,14 +71,14 @@ final class QueryCommand {
             document.put("Acks", acks.isEmpty() ? null : acks);
             document.put("Responses", responses);
             ui.output(GoJson.of(document));
-            return ClientCall.DONE;
+            return Invocation.SUCCESS;
         }
         if (query.requestAck()) ui.output("Total Acks: " + acks.size());
-        ui.output("Total Responses: " + answers.size());
-        return ClientCall.DONE;
+        ui.output("Total Responses: " + payloads.size());
+        return Invocation.SUCCESS;
     }
 
-    private static String withoutLineEnd(String text) {
+    private static String stripNewline(String text) {
         return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
     }
 }

@@ -18,26 +18,26 @@ final class ReachabilityCommand {
 
     private ReachabilityCommand() {}
 
-    static int run(ClientCall call) {
+    static int run(Invocation call) {
         call.flags.with("verbose", false);
-        if (!call.parse()) return ClientCall.FAILED;
-        return call.talk("", client -> {
-            CountDownLatch interrupted = ClientCall.interrupts(client::close);
+        if (!call.parse()) return Invocation.FAILURE;
+        return call.withClient("", client -> {
+            CountDownLatch interrupted = Invocation.onInterrupt(client::close);
             try {
                 return test(client, call);
             } catch (UserError failure) {
-                return call.fail(interrupted.getCount() == 0 ? "Test interrupted" : failure.why());
+                return call.fail(interrupted.getCount() == 0 ? "Test interrupted" : failure.reason());
             }
         });
     }
 
-    private static int test(RpcClient client, ClientCall call) throws UserError {
+    private static int test(RpcClient client, Invocation call) throws UserError {
         List<RpcMember> members;
         try {
             members =
-                    client.ask(new RpcRequest.Members(), RpcBody.Members.class).members();
+                    client.call(new RpcRequest.Members(), RpcBody.Members.class).members();
         } catch (UserError failure) {
-            return call.fail("Error getting members: " + failure.why());
+            return call.fail("Error getting members: " + failure.reason());
         }
         Set<String> live = new TreeSet<>();
         for (RpcMember member : members) if (member.status().equals("alive")) live.add(member.name());
@@ -46,7 +46,7 @@ final class ReachabilityCommand {
         try {
             seq = client.open(new RpcRequest.Query(null, null, true, 0, 0, PING, null));
         } catch (UserError failure) {
-            return call.fail("Error sending query: " + failure.why());
+            return call.fail("Error sending query: " + failure.reason());
         }
         printLine(call, "Starting reachability test...");
         boolean verbose = call.flags.bool("verbose");
@@ -69,29 +69,29 @@ final class ReachabilityCommand {
                             (System.nanoTime() - start) / 1e9,
                             (last.get() - start) / 1e9));
         Set<String> from = new TreeSet<>(acks);
-        return verdict(call, live, from, acks.size(), from.size() < acks.size());
+        return report(call, live, from, acks.size(), from.size() < acks.size());
     }
 
-    private static int verdict(ClientCall call, Set<String> live, Set<String> from, int acks, boolean twice) {
+    private static int report(Invocation call, Set<String> live, Set<String> from, int acks, boolean duplicates) {
         Set<String> missing = new TreeSet<>(live);
         missing.removeAll(from);
-        Set<String> strangers = new TreeSet<>(from);
-        strangers.removeAll(live);
-        boolean good = acks == live.size() && !twice;
+        Set<String> notLive = new TreeSet<>(from);
+        notLive.removeAll(live);
+        boolean reachable = acks == live.size() && !duplicates;
         if (call.json()) {
             call.ui()
                     .output(GoJson.of(Map.of(
                             "live", List.copyOf(live),
                             "acks", List.copyOf(from),
                             "missing", List.copyOf(missing),
-                            "not_live", List.copyOf(strangers),
-                            "reachable", good)));
-            return good ? ClientCall.DONE : ClientCall.FAILED;
+                            "not_live", List.copyOf(notLive),
+                            "reachable", reachable)));
+            return reachable ? Invocation.SUCCESS : Invocation.FAILURE;
         }
-        if (twice) printLine(call, "One name answered twice: make sure that node names are unique.");
+        if (duplicates) printLine(call, "Received duplicate acks: make sure that node names are unique.");
         if (acks == live.size()) {
             printLine(call, "Successfully contacted all live nodes");
-            return good ? ClientCall.DONE : ClientCall.FAILED;
+            return reachable ? Invocation.SUCCESS : Invocation.FAILURE;
         }
         boolean more = acks > live.size();
         printLine(
@@ -99,17 +99,17 @@ final class ReachabilityCommand {
                 more
                         ? "Received more acks than live nodes! Acks from non-live nodes:"
                         : "Received less acks than live nodes! Missing acks from:");
-        for (String name : more ? strangers : missing) printLine(call, "\t" + name);
+        for (String name : more ? notLive : missing) printLine(call, "\t" + name);
         printLine(
                 call,
                 more
-                        ? "Members that answer are believed dead: look for packets that get lost on the way."
-                        : "Members believed alive do not answer: check that UDP and TCP reach their advertised"
+                        ? "Members marked as failed are responding: check for packet loss."
+                        : "Members marked as alive are not responding: check that UDP and TCP reach their advertised"
                                 + " addresses.");
-        return ClientCall.FAILED;
+        return Invocation.FAILURE;
     }
 
-    private static void printLine(ClientCall call, String line) {
+    private static void printLine(Invocation call, String line) {
         if (!call.json()) call.ui().output(line);
     }
 }

@@ -23,23 +23,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to an agent's RPC port, for one thread. Other threads may only call {@link #send} and {@link #close}.
- * Answers have no time limit, since an agent may take long to leave or to ask all members; connecting has ten seconds.
+ * A connection to an agent's RPC port, for use by one thread; other threads may only call {@link #send} and {@link
+ * #close}. Connecting times out after ten seconds. Responses have no timeout, since a leave or a key operation can take
+ * long.
  */
 final class RpcClient implements AutoCloseable {
     private static final int CONNECT_MILLIS = 10_000;
 
     /**
-     * An answer or a record.
+     * A response or a stream record.
      *
-     * @param body null if none follows
+     * @param body null if there is none
      */
     record Reply(long seq, String error, @Nullable RpcBody body) {}
 
     private final Socket socket;
     private final RpcInput in;
-    private final Map<Long, RpcCommand> asked = new LinkedHashMap<>();
-    private final Set<Long> streams = new LinkedHashSet<>(); // requests that were accepted: records follow
+    private final Map<Long, RpcCommand> requests = new LinkedHashMap<>();
+    private final Set<Long> streams = new LinkedHashSet<>(); // accepted requests whose further frames are records
     private final MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
     private long lastSeq;
 
@@ -50,18 +51,18 @@ final class RpcClient implements AutoCloseable {
 
     /** Connects, performs the handshake and, if there is a key, authenticates. */
     static RpcClient connect(String address, String authKey) throws UserError {
-        InetSocketAddress at = HostPort.parse(address, "dial tcp: ");
+        InetSocketAddress resolved = HostPort.parse(address, "dial tcp: ");
         Socket socket = new Socket();
         try {
-            socket.connect(at, CONNECT_MILLIS);
+            socket.connect(resolved, CONNECT_MILLIS);
             socket.setTcpNoDelay(true);
             RpcClient client = new RpcClient(socket);
-            client.ask(new RpcRequest.Handshake(1));
-            if (!authKey.isEmpty()) client.ask(new RpcRequest.Auth(authKey));
+            client.call(new RpcRequest.Handshake(1));
+            if (!authKey.isEmpty()) client.call(new RpcRequest.Auth(authKey));
             return client;
         } catch (IOException e) {
             closeQuietly(socket);
-            throw new UserError("dial tcp " + HostPort.text(at) + ": " + reason(e));
+            throw new UserError("dial tcp " + HostPort.format(resolved) + ": " + reason(e));
         } catch (UserError e) {
             closeQuietly(socket);
             throw e;
@@ -75,30 +76,30 @@ final class RpcClient implements AutoCloseable {
         return "connect: " + e.getMessage();
     }
 
-    /** Sends a request and waits for the answer. Fails with the agent's error text, if there is one. */
-    private Reply succeed(RpcRequest request) throws UserError {
+    /** Sends a request and waits for the response; throws if it carries an error. */
+    private Reply exchangeOrThrow(RpcRequest request) throws UserError {
         Reply reply = exchange(request);
         if (!reply.error().isEmpty()) throw new UserError(reply.error());
         return reply;
     }
 
-    /** Sends a request that is answered without a body, or whose answer does not matter. */
+    /** Sends a request and returns the response body, if any. */
     @Nullable
-    RpcBody ask(RpcRequest request) throws UserError {
-        return succeed(request).body();
+    RpcBody call(RpcRequest request) throws UserError {
+        return exchangeOrThrow(request).body();
     }
 
-    /** Sends a request that is answered with a body. */
-    <B extends RpcBody> B ask(RpcRequest request, Class<B> body) throws UserError {
-        return body.cast(Objects.requireNonNull(ask(request)));
+    /** Sends a request whose response has a body. */
+    <B extends RpcBody> B call(RpcRequest request, Class<B> body) throws UserError {
+        return body.cast(Objects.requireNonNull(call(request)));
     }
 
-    /** Requests a stream and waits until the agent accepts it. Returns the number that its records carry. */
+    /** Opens a stream, waits until the agent accepts it, and returns the sequence number of its records. */
     long open(RpcRequest request) throws UserError {
-        return succeed(request).seq();
+        return exchangeOrThrow(request).seq();
     }
 
-    /** Sends a request and waits for the answer, even if that is an error. */
+    /** Sends a request and returns the response, even if it is an error. */
     Reply exchange(RpcRequest request) throws UserError {
         long seq = send(request);
         while (true) {
@@ -107,21 +108,21 @@ final class RpcClient implements AutoCloseable {
         }
     }
 
-    /** Passes on the records of the query that {@link #open} numbered, until the query is done. */
-    void records(long seq, Consumer<RpcBody.QueryRecord> each) throws UserError {
+    /** Passes the records of the query with this sequence number to {@code consumer} until the query is done. */
+    void records(long seq, Consumer<RpcBody.QueryRecord> consumer) throws UserError {
         while (true) {
             Reply reply = next();
             if (reply.seq() != seq || !(reply.body() instanceof RpcBody.QueryRecord record)) continue;
             if (record.isLast()) return;
-            each.accept(record);
+            consumer.accept(record);
         }
     }
 
-    /** Sends a request and returns its number. */
+    /** Sends a request and returns its sequence number. */
     long send(RpcRequest request) throws UserError {
         synchronized (out) {
             long seq = ++lastSeq;
-            asked.put(seq, RpcCommand.of(request));
+            requests.put(seq, RpcCommand.of(request));
             RpcFrames.write(request, seq, out.clear());
             try {
                 socket.getOutputStream().write(out.toBytes().array());
@@ -132,7 +133,7 @@ final class RpcClient implements AutoCloseable {
         }
     }
 
-    /** Waits for the next answer or record. */
+    /** Waits for the next response or record. */
     Reply next() throws UserError {
         try {
             return in.next(this::read);
@@ -144,8 +145,8 @@ final class RpcClient implements AutoCloseable {
     private Reply read(MsgPackReader reader) {
         RpcFrames.Response header = RecordCodec.read(RpcFrames.Response.class, reader);
         synchronized (out) {
-            RpcCommand command = asked.get(header.seq());
-            if (command == null) throw new MalformedMessageException("an answer to nothing", 0);
+            RpcCommand command = requests.get(header.seq());
+            if (command == null) throw new MalformedMessageException("response to an unknown request", 0);
             RpcBody body = null;
             if (streams.contains(header.seq())) {
                 body = switch (command) {
@@ -155,7 +156,8 @@ final class RpcClient implements AutoCloseable {
                 };
             } else if (command.hasResponseBody()) {
                 if (!header.error().equals(RpcFrames.AUTH_REQUIRED)) body = command.readResponse(reader);
-            } else if (header.error().isEmpty()) streams.add(header.seq()); // whatever follows are records
+            } else if (header.error().isEmpty())
+                streams.add(header.seq()); // further frames with this number are records
             return new Reply(header.seq(), header.error(), body);
         }
     }
@@ -169,7 +171,7 @@ final class RpcClient implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException ignored) {
-            // The connection is no longer needed.
+            // nothing to do if closing fails
         }
     }
 }

@@ -9,10 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Function;
 
-/**
- * Reads objects from a stream of bytes without framing. It waits for missing bytes, within a limit on the object's
- * size.
- */
+/** Reads MessagePack objects from an unframed stream, blocking for missing bytes up to a size limit. */
 final class RpcInput {
     private final InputStream in;
     private int maxBytes;
@@ -21,26 +18,26 @@ final class RpcInput {
     private int to;
 
     /**
-     * Reads from {@code in}.
+     * Creates a reader.
      *
-     * @param maxBytes what one call of {@link #next} may take, {@code > 0}
+     * @param maxBytes the maximum size of one object, {@code > 0}
      */
     RpcInput(InputStream in, int maxBytes) {
         this.in = in;
         this.maxBytes = maxBytes;
     }
 
-    /** Changes what one call of {@link #next} may take. */
-    void allow(int maxBytes) {
+    /** Changes the maximum size of one object. */
+    void setMaxBytes(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
     /**
-     * The next object that {@code read} makes of the bytes. {@code read} is called again from the start each time more
-     * bytes have come, and must have no effect until it succeeds.
+     * Decodes the next object. {@code read} is retried from the start whenever more bytes arrive, so it must have no
+     * side effects until it succeeds.
      *
-     * @throws EOFException if the peer ends before or within the object
-     * @throws MalformedMessageException if more bytes cannot help, or the object exceeds the limit
+     * @throws EOFException if the stream ends before the object does
+     * @throws MalformedMessageException if the object is malformed or too large
      */
     <T> T next(Function<MsgPackReader, T> read) throws IOException {
         while (true) {
@@ -58,7 +55,7 @@ final class RpcInput {
         }
     }
 
-    /** Waits until there are {@code needed} bytes from {@link #from} on. */
+    /** Blocks until {@code needed} bytes are buffered. */
     private void fill(int needed) throws IOException {
         if (from > 0) {
             System.arraycopy(bytes, from, bytes, 0, to - from);
@@ -66,11 +63,11 @@ final class RpcInput {
             from = 0;
         }
         while (to < needed) {
-            // Grows with the bytes that came, never with an announced length.
+            // Grow with the bytes received, never with a declared length.
             if (to == bytes.length)
                 bytes = Arrays.copyOf(bytes, Math.min(2 * bytes.length, Math.max(maxBytes, to + 1)));
             int count = in.read(bytes, to, bytes.length - to);
-            if (count < 0) throw new EOFException("the other side ended");
+            if (count < 0) throw new EOFException("connection closed by peer");
             to += count;
         }
     }

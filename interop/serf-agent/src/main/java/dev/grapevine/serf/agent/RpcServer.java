@@ -8,10 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 
-/**
- * Listens on the RPC port, and gives each client an {@link RpcSession} on its own thread. The threads are not virtual:
- * the first virtual thread that waits for a socket costs more than a connection.
- */
+/** Accepts RPC connections and runs an {@link RpcSession} for each on its own thread. */
 final class RpcServer implements AutoCloseable {
     private static final int MAX_CLIENTS = 256;
 
@@ -22,16 +19,16 @@ final class RpcServer implements AutoCloseable {
     private final Set<RpcSession> sessions = ConcurrentHashMap.newKeySet();
 
     /**
-     * Opens the port.
+     * Binds the port.
      *
-     * @param authKey the secret that clients must send; empty for none
+     * @param authKey the token that clients must send; empty for none
      */
-    RpcServer(InetSocketAddress at, SerfAgent agent, String authKey, ScheduledExecutorService timer)
+    RpcServer(InetSocketAddress address, SerfAgent agent, String authKey, ScheduledExecutorService timer)
             throws IOException {
         this.agent = agent;
         this.authKey = authKey;
         this.timer = timer;
-        this.listener = new ServerSocket(at.getPort(), 128, at.getAddress());
+        this.listener = new ServerSocket(address.getPort(), 128, address.getAddress());
     }
 
     RpcServer start() {
@@ -39,7 +36,7 @@ final class RpcServer implements AutoCloseable {
         return this;
     }
 
-    /** The port that the system picked, if none was given. */
+    /** Returns the bound port. */
     int port() {
         return listener.getLocalPort();
     }
@@ -48,10 +45,10 @@ final class RpcServer implements AutoCloseable {
         while (!listener.isClosed()) {
             try {
                 serve(listener.accept());
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 if (listener.isClosed()) return;
-                agent.log().error("agent.ipc: Failed to accept client: " + failed.getMessage());
-                // Probably out of file descriptors: do not spin until one is free.
+                agent.log().error("agent.ipc: Failed to accept client: " + e.getMessage());
+                // Probably out of file descriptors; back off instead of spinning.
                 java.util.concurrent.locks.LockSupport.parkNanos(100_000_000);
             }
         }
@@ -59,7 +56,7 @@ final class RpcServer implements AutoCloseable {
 
     private void serve(Socket socket) throws IOException {
         if (sessions.size() >= MAX_CLIENTS) {
-            agent.log().warn("agent.ipc: refused a client: " + MAX_CLIENTS + " are connected");
+            agent.log().warn("agent.ipc: rejected a client: " + MAX_CLIENTS + " are connected");
             socket.close();
             return;
         }
@@ -80,8 +77,8 @@ final class RpcServer implements AutoCloseable {
     public void close() {
         try {
             listener.close();
-        } catch (IOException failed) {
-            agent.log().warn("agent.ipc: closing: " + failed.getMessage());
+        } catch (IOException e) {
+            agent.log().warn("agent.ipc: closing: " + e.getMessage());
         }
         for (RpcSession session : sessions) session.close();
     }

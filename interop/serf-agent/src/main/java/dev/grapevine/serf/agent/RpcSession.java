@@ -30,11 +30,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Serves one client of the RPC port. It handles the client's requests one after another, as the real agent does. */
+/** Serves one RPC client. Requests are handled sequentially, as in Serf. */
 final class RpcSession {
     private static final int MAX_REQUEST_BYTES = 256 << 10;
-    private static final int MAX_STRANGER_BYTES = 4 << 10;
-    private static final int STRANGER_MILLIS = 10_000;
+    private static final int MAX_UNAUTHENTICATED_BYTES = 4 << 10;
+    private static final int AUTH_TIMEOUT_MILLIS = 10_000;
 
     private final Socket socket;
     private final String peer;
@@ -42,8 +42,9 @@ final class RpcSession {
     private final SerfAgent agent;
     private final RpcStreams streams;
     private final MsgPackWriter writer = new MsgPackWriter(Encoding.MODERN);
-    private final ReentrantLock sending = new ReentrantLock(); // no monitor: that would pin its carrier on older JDKs
-    private volatile boolean shaken;
+    private final ReentrantLock sendLock =
+            new ReentrantLock(); // synchronized would pin a virtual thread's carrier on older JDKs
+    private volatile boolean handshakeDone;
     private volatile boolean authenticated;
 
     RpcSession(Socket socket, RpcServer server) throws IOException {
@@ -62,36 +63,35 @@ final class RpcSession {
 
     /** Sends a header and, if there is one, a body. Blocks while the client does not read. */
     void send(String error, long seq, @Nullable RpcBody body) throws IOException {
-        sending.lock();
+        sendLock.lock();
         try {
             RpcFrames.write(error, seq, body, writer.clear());
             socket.getOutputStream().write(writer.toBytes().array());
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
     }
 
     /** Serves the client until it disconnects or breaks the protocol. */
     void run() {
         try {
-            // Strangers must not use up the connections, nor the memory.
+            // Limit the time and memory that an unauthenticated client can hold.
             server.timer.schedule(
                     () -> {
                         if (!isTrusted()) close();
                     },
-                    STRANGER_MILLIS,
+                    AUTH_TIMEOUT_MILLIS,
                     TimeUnit.MILLISECONDS);
-            RpcInput in = new RpcInput(socket.getInputStream(), MAX_STRANGER_BYTES);
+            RpcInput in = new RpcInput(socket.getInputStream(), MAX_UNAUTHENTICATED_BYTES);
             do {
-                if (isTrusted()) in.allow(MAX_REQUEST_BYTES);
+                if (isTrusted()) in.setMaxBytes(MAX_REQUEST_BYTES);
             } while (serve(in.next(reader -> RecordCodec.read(RpcFrames.Request.class, reader)), in));
-        } catch (EOFException gone) {
+        } catch (EOFException e) {
             // the client disconnected
-        } catch (IOException | MalformedMessageException failed) {
-            if (!socket.isClosed())
-                agent.log().error("agent.ipc: failed to decode request header: " + failed.getMessage());
-        } catch (RuntimeException failed) {
-            agent.log().error("agent.ipc: Failed to evaluate request: " + failed);
+        } catch (IOException | MalformedMessageException e) {
+            if (!socket.isClosed()) agent.log().error("agent.ipc: failed to decode request header: " + e.getMessage());
+        } catch (RuntimeException e) {
+            agent.log().error("agent.ipc: Failed to evaluate request: " + e);
         } finally {
             streams.close();
             close();
@@ -99,17 +99,17 @@ final class RpcSession {
     }
 
     private boolean isTrusted() {
-        return shaken && authenticated;
+        return handshakeDone && authenticated;
     }
 
-    /** Handles one request; false if the connection must end. */
+    /** Handles one request; returns false if the connection must be closed. */
     private boolean serve(RpcFrames.Request header, RpcInput in) throws IOException {
         long seq = header.seq();
         RpcCommand command = RpcCommand.fromWireName(header.command());
-        if (command == null || !shaken && command != RpcCommand.HANDSHAKE) {
-            String why = !shaken ? "Handshake required" : "command '" + header.command() + "' not recognized";
-            send(!shaken ? why : authenticated ? "Unsupported command" : RpcFrames.AUTH_REQUIRED, seq, null);
-            agent.log().error("agent.ipc: Failed to evaluate request: " + why);
+        if (command == null || !handshakeDone && command != RpcCommand.HANDSHAKE) {
+            String reason = !handshakeDone ? "Handshake required" : "command '" + header.command() + "' not recognized";
+            send(!handshakeDone ? reason : authenticated ? "Unsupported command" : RpcFrames.AUTH_REQUIRED, seq, null);
+            agent.log().error("agent.ipc: Failed to evaluate request: " + reason);
             return false;
         }
         RpcRequest request = in.next(command::readRequest);
@@ -119,33 +119,33 @@ final class RpcSession {
             send(RpcFrames.AUTH_REQUIRED, seq, null);
             return true;
         }
-        Answer answer = new Answer(command);
-        // No record of a stream may come before the answer to its request.
+        Response response = new Response(command);
+        // Hold the lock so that no stream record is sent before the response.
         boolean streams = command == RpcCommand.STREAM || command == RpcCommand.MONITOR || command == RpcCommand.QUERY;
-        if (streams) sending.lock();
+        if (streams) sendLock.lock();
         try {
-            carryOut(request, seq, answer);
-        } catch (UserError failed) {
-            answer.error = failed.why();
-            if (command == RpcCommand.LEAVE) agent.log().error("agent.ipc: leave failed: " + answer.error);
+            execute(request, seq, response);
+        } catch (UserError e) {
+            response.error = e.reason();
+            if (command == RpcCommand.LEAVE) agent.log().error("agent.ipc: leave failed: " + response.error);
         }
         try {
-            send(answer.error, seq, answer.body);
+            send(response.error, seq, response.body);
         } finally {
-            if (streams) sending.unlock();
+            if (streams) sendLock.unlock();
             if (command == RpcCommand.LEAVE) agent.close();
         }
         return command != RpcCommand.LEAVE;
     }
 
-    /** What the client gets. Clients of some commands wait for a body even after an error. */
-    private static final class Answer {
+    /** The response being built. Clients of some commands expect a body even after an error. */
+    private static final class Response {
         String error = "";
 
         @Nullable
         RpcBody body;
 
-        Answer(RpcCommand command) {
+        Response(RpcCommand command) {
             body = switch (command) {
                 case JOIN -> new RpcBody.Joined(0);
                 case MEMBERS_FILTERED -> new RpcBody.Members(List.of());
@@ -156,7 +156,7 @@ final class RpcSession {
         }
     }
 
-    private void carryOut(RpcRequest request, long seq, Answer answer) throws UserError {
+    private void execute(RpcRequest request, long seq, Response response) throws UserError {
         switch (request) {
             case RpcRequest.Handshake(long version) -> handshake(version);
             case RpcRequest.Auth(String key) -> authenticate(key);
@@ -164,9 +164,9 @@ final class RpcSession {
                 agent.userEvent(name, payload, coalesce);
             case RpcRequest.ForceLeave(String node, boolean prune) -> agent.forceLeave(node, prune);
             case RpcRequest.Join(List<String> targets, boolean replay) ->
-                answer.body = new RpcBody.Joined(agent.join(orEmpty(targets), replay));
-            case RpcRequest.Members() -> answer.body = new RpcBody.Members(rpcMembers(agent.members()));
-            case RpcRequest.MembersFiltered filter -> answer.body = new RpcBody.Members(rpcMembers(filtered(filter)));
+                response.body = new RpcBody.Joined(agent.join(orEmpty(targets), replay));
+            case RpcRequest.Members() -> response.body = new RpcBody.Members(rpcMembers(agent.members()));
+            case RpcRequest.MembersFiltered filter -> response.body = new RpcBody.Members(rpcMembers(filtered(filter)));
             case RpcRequest.Tags(Map<String, String> set, List<String> delete) ->
                 agent.updateTags(orEmpty(set), orEmpty(delete));
             case RpcRequest.Stream(String type) -> streams.stream(type, seq);
@@ -179,27 +179,27 @@ final class RpcSession {
                 agent.leave();
             }
             case RpcRequest.InstallKey(String key) ->
-                keys("key installation", key, SerfCommand.InstallKey::new, answer);
-            case RpcRequest.UseKey(String key) -> keys("primary key change", key, SerfCommand.UseKey::new, answer);
-            case RpcRequest.RemoveKey(String key) -> keys("key removal", key, SerfCommand.RemoveKey::new, answer);
-            case RpcRequest.ListKeys() -> keys("key listing", "", key -> new SerfCommand.ListKeys(), answer);
-            case RpcRequest.Stats() -> answer.body = new RpcBody.Stats(agent.stats());
-            case RpcRequest.GetCoordinate(String node) -> answer.body = coordinate(node);
+                keys("key installation", key, SerfCommand.InstallKey::new, response);
+            case RpcRequest.UseKey(String key) -> keys("primary key change", key, SerfCommand.UseKey::new, response);
+            case RpcRequest.RemoveKey(String key) -> keys("key removal", key, SerfCommand.RemoveKey::new, response);
+            case RpcRequest.ListKeys() -> keys("key listing", "", key -> new SerfCommand.ListKeys(), response);
+            case RpcRequest.Stats() -> response.body = new RpcBody.Stats(agent.stats());
+            case RpcRequest.GetCoordinate(String node) -> response.body = coordinate(node);
         }
     }
 
     private void handshake(long version) throws UserError {
         if (version != 1) throw new UserError("Unsupported IPC version");
-        if (shaken) throw new UserError("Handshake already performed");
-        shaken = true;
+        if (handshakeDone) throw new UserError("Handshake already performed");
+        handshakeDone = true;
     }
 
     private void authenticate(String key) throws UserError {
-        // In constant time, so that a client cannot guess the key letter by letter.
-        boolean right = MessageDigest.isEqual(
+        // Constant-time comparison, against timing attacks.
+        boolean valid = MessageDigest.isEqual(
                 key.getBytes(StandardCharsets.UTF_8), server.authKey.getBytes(StandardCharsets.UTF_8));
-        authenticated = right || server.authKey.isEmpty();
-        if (!right) throw new UserError("Invalid authentication token");
+        authenticated = valid || server.authKey.isEmpty();
+        if (!valid) throw new UserError("Invalid authentication token");
     }
 
     private List<SerfMember> filtered(RpcRequest.MembersFiltered filter) throws UserError {
@@ -216,66 +216,67 @@ final class RpcSession {
                                     .allMatch(tag ->
                                             tag.getValue().find(member.tags().getOrDefault(tag.getKey(), ""))))
                     .toList();
-        } catch (IllegalArgumentException wrong) {
-            // The real agent drops the connection. An error is more helpful.
-            throw new UserError("Failed to compile regex: " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            // Serf drops the connection instead.
+            throw new UserError("Failed to compile regex: " + e.getMessage());
         }
     }
 
-    // As in the real agent, so that alternatives bind the same way: ^a|b$.
+    // Anchors without grouping, as Serf does, so that alternatives bind the same way: ^a|b$.
     private static Re2 anchored(String expression) {
         return new Re2("^" + expression + "$");
     }
 
-    /** Sends a key command to all members. If some of them refuse, the answer has an error and their messages. */
-    private void keys(String doing, String key, Function<Bytes, SerfCommand> command, Answer answer) throws UserError {
-        agent.log().info("agent: Initiating " + doing);
+    /** Runs a key command on all members. If some fail, the response carries an error and their messages. */
+    private void keys(String operation, String key, Function<Bytes, SerfCommand> command, Response response)
+            throws UserError {
+        agent.log().info("agent: Initiating " + operation);
         Bytes decoded;
         try {
-            decoded = GoBase64.decode(key);
-        } catch (IllegalArgumentException wrong) {
-            throw new UserError(String.valueOf(wrong.getMessage()));
+            decoded = SerfAgent.decodeKey(key);
+        } catch (IllegalArgumentException e) {
+            throw new UserError(String.valueOf(e.getMessage()));
         }
         SerfCommand.KeyResult result = agent.keys(command.apply(decoded));
         Map<String, Long> counts = null;
-        if (((RpcBody.Keys) Objects.requireNonNull(answer.body)).keys() != null) { // a listing
+        if (((RpcBody.Keys) Objects.requireNonNull(response.body)).keys() != null) { // list-keys
             counts = new LinkedHashMap<>();
-            for (Map.Entry<String, Integer> each : result.keys().entrySet())
-                counts.put(each.getKey(), (long) each.getValue());
+            for (Map.Entry<String, Integer> entry : result.keys().entrySet())
+                counts.put(entry.getKey(), (long) entry.getValue());
         }
-        answer.error = Objects.requireNonNullElse(result.error(), "");
-        answer.body = new RpcBody.Keys(result.messages(), counts, result.numNodes(), result.numErr(), result.numResp());
+        response.error = Objects.requireNonNullElse(result.error(), "");
+        response.body =
+                new RpcBody.Keys(result.messages(), counts, result.numNodes(), result.numErr(), result.numResp());
     }
 
     private RpcBody coordinate(String name) {
-        Coordinate place = agent.node()
+        Coordinate coordinate = agent.node()
                 .command(new SerfCommand.GetCoordinate(name), SerfCommand.CoordinateResult.class)
                 .join()
                 .coordinate();
-        return place == null
+        return coordinate == null
                 ? RecordCodec.empty(RpcBody.Coordinate.class)
-                : new RpcBody.Coordinate(WireCoordinate.of(place), true);
+                : new RpcBody.Coordinate(WireCoordinate.of(coordinate), true);
     }
 
-    /** Members as the RPC shows them. */
     static List<RpcMember> rpcMembers(List<SerfMember> members) {
         return members.stream().map(RpcSession::rpcMember).toList();
     }
 
     private static RpcMember rpcMember(SerfMember member) {
-        Versions v = member.versions();
+        Versions versions = member.versions();
         return new RpcMember(
                 member.name(),
                 member.address().ip(),
                 member.address().port(),
                 member.tags(),
                 member.status().wireName(),
-                v.protocolMin(),
-                v.protocolMax(),
-                v.protocolCur(),
-                v.delegateMin(),
-                v.delegateMax(),
-                v.delegateCur());
+                versions.protocolMin(),
+                versions.protocolMax(),
+                versions.protocolCur(),
+                versions.delegateMin(),
+                versions.delegateMax(),
+                versions.delegateCur());
     }
 
     private static <V> Map<String, V> orEmpty(@Nullable Map<String, V> map) {
@@ -289,8 +290,8 @@ final class RpcSession {
     void close() {
         try {
             socket.close();
-        } catch (IOException failed) {
-            agent.log().debug("agent.ipc: closing " + peer + ": " + failed.getMessage());
+        } catch (IOException e) {
+            agent.log().debug("agent.ipc: closing " + peer + ": " + e.getMessage());
         }
     }
 }

@@ -22,21 +22,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams of one client: event streams, a monitor, queries that it sent, and queries that it may answer. Each
- * stream has its own {@link Worker}, so a client that does not read loses only its own records.
+ * The streams of one client: event streams, a monitor, queries it sent and queries it may respond to. Each stream has
+ * its own {@link Worker}, so a slow client only loses its own records.
  */
 final class RpcStreams {
-    private static final int MAX_STREAMS = 64; // each holds a buffer; the real agent has no limit
+    private static final int MAX_STREAMS = 64; // each has a buffer; Serf has no limit
     private static final int MAX_PENDING = 4_096;
-    /** How many records of a stream or monitor may wait, as in the real agent. */
+    /** Queue size of a stream or monitor, as in Serf. */
     private static final int MAX_RECORDS = 512;
-    /** How many records of a query may wait: an ack and an answer of each member of a large cluster. */
+    /** Queue size of a query: one ack and one response from each member of a large cluster. */
     private static final int MAX_QUERY_RECORDS = 32_768;
 
     private final SerfAgent agent;
     private final RpcSession session;
     private final ScheduledExecutorService timer;
-    private final Map<Long, Runnable> streams = new LinkedHashMap<>(); // how to end each; used by the session alone
+    private final Map<Long, Runnable> streams = new LinkedHashMap<>(); // stop actions; session thread only
     private final Map<Long, Worker> queries = new ConcurrentHashMap<>();
     private final Map<Long, SerfEvent.QueryReceived> pending = new ConcurrentHashMap<>();
     private final AtomicLong lastQueryId = new AtomicLong();
@@ -48,19 +48,19 @@ final class RpcStreams {
         this.timer = timer;
     }
 
-    private Worker worker(long seq, int most, String what) {
-        // Not directly: the log may be notifying its monitors.
+    private Worker worker(long seq, int capacity, String kind) {
+        // Log asynchronously: the log may be notifying its monitors right now.
         Runnable dropped = () -> timer.execute(
-                () -> agent.log().warn("agent.ipc: Dropping " + what + " to ipc.client: " + session.peer()));
-        return new Worker("rpc-records-" + seq, most, dropped);
+                () -> agent.log().warn("agent.ipc: Dropping " + kind + " to ipc.client: " + session.peer()));
+        return new Worker("rpc-records-" + seq, capacity, dropped);
     }
 
-    private Runnable sending(long seq, RpcBody record) {
+    private Runnable sendTask(long seq, RpcBody record) {
         return () -> {
             try {
                 session.send("", seq, record);
-            } catch (IOException gone) {
-                // the session's reader notices it too
+            } catch (IOException e) {
+                // the session's reader will notice too
             }
         };
     }
@@ -72,7 +72,8 @@ final class RpcStreams {
         if (streams.size() >= MAX_STREAMS) throw tooMany("streams");
         Worker records = worker(seq, MAX_RECORDS, "event");
         Consumer<SerfEvent> handler = event -> {
-            if (filters.stream().anyMatch(filter -> filter.passes(event))) records.execute(sending(seq, record(event)));
+            if (filters.stream().anyMatch(filter -> filter.matches(event)))
+                records.execute(sendTask(seq, record(event)));
         };
         agent.addHandler(handler);
         streams.put(seq, () -> {
@@ -81,8 +82,8 @@ final class RpcStreams {
         });
     }
 
-    private static UserError tooMany(String what) {
-        return new UserError("no more than " + MAX_STREAMS + " " + what + " on one connection");
+    private static UserError tooMany(String kind) {
+        return new UserError("no more than " + MAX_STREAMS + " " + kind + " on one connection");
     }
 
     private RpcBody record(SerfEvent event) {
@@ -103,14 +104,14 @@ final class RpcStreams {
 
     private long register(SerfEvent.QueryReceived query) {
         long id = lastQueryId.incrementAndGet();
-        long leftNanos = agent.node().timeUntil(query.deadlineNanos()).toNanos();
-        if (leftNanos <= 0 || pending.size() >= MAX_PENDING) return id;
+        long remainingNanos = agent.node().timeUntil(query.deadlineNanos()).toNanos();
+        if (remainingNanos <= 0 || pending.size() >= MAX_PENDING) return id;
         pending.put(id, query);
-        timer.schedule(() -> pending.remove(id), leftNanos, TimeUnit.NANOSECONDS);
+        timer.schedule(() -> pending.remove(id), remainingNanos, TimeUnit.NANOSECONDS);
         return id;
     }
 
-    /** Answers a query that a stream reported. */
+    /** Responds to a query received on a stream. */
     void respond(long id, @Nullable Bytes payload) throws UserError {
         SerfEvent.QueryReceived query = pending.get(id);
         if (query == null) throw new UserError("No pending queries matching ID");
@@ -118,12 +119,12 @@ final class RpcStreams {
     }
 
     void monitor(String levelName, long seq) throws UserError {
-        LogLevel level = LogLevel.named(levelName);
+        LogLevel level = LogLevel.parse(levelName);
         if (level == null) throw new UserError("Unknown log level: " + levelName.toUpperCase(Locale.ROOT));
         if (monitor != null) throw new UserError("Monitor already exists");
         Worker records = worker(seq, MAX_RECORDS, "logs");
-        BiConsumer<LogLevel, String> lines = (of, line) -> {
-            if (of.compareTo(level) >= 0) records.execute(sending(seq, new RpcBody.Log(line)));
+        BiConsumer<LogLevel, String> lines = (lineLevel, line) -> {
+            if (lineLevel.compareTo(level) >= 0) records.execute(sendTask(seq, new RpcBody.Log(line)));
         };
         agent.log().addMonitor(lines);
         monitor = seq;
@@ -133,23 +134,23 @@ final class RpcStreams {
         });
     }
 
-    void query(RpcRequest.Query asked, long seq) throws UserError {
+    void query(RpcRequest.Query request, long seq) throws UserError {
         if (queries.size() >= MAX_STREAMS) throw tooMany("queries at a time");
         Worker records = worker(seq, MAX_QUERY_RECORDS, "query records");
         var listener = new SerfQuery.Listener() {
             @Override
             public void onAck(String from) {
-                records.execute(sending(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.ACK, from, null)));
+                records.execute(sendTask(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.ACK, from, null)));
             }
 
             @Override
             public void onResponse(String from, @Nullable Bytes payload) {
-                records.execute(sending(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.RESPONSE, from, payload)));
+                records.execute(sendTask(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.RESPONSE, from, payload)));
             }
 
             @Override
             public void onDone() {
-                records.last(sending(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.DONE, "", null)));
+                records.executeLast(sendTask(seq, new RpcBody.QueryRecord(RpcBody.QueryRecord.DONE, "", null)));
                 queries.remove(seq);
             }
         };
@@ -157,28 +158,28 @@ final class RpcStreams {
         try {
             agent.query(
                     new SerfCommand.Query(
-                            asked.name(),
-                            asked.payload(),
-                            Objects.requireNonNullElse(asked.filterNodes(), List.of()),
-                            Objects.requireNonNullElse(asked.filterTags(), Map.of()),
-                            asked.requestAck(),
-                            asked.relayFactor(),
-                            Math.max(0, asked.timeoutNanos())),
+                            request.name(),
+                            request.payload(),
+                            Objects.requireNonNullElse(request.filterNodes(), List.of()),
+                            Objects.requireNonNullElse(request.filterTags(), Map.of()),
+                            request.requestAck(),
+                            request.relayFactor(),
+                            Math.max(0, request.timeoutNanos())),
                     listener);
-        } catch (UserError failed) {
+        } catch (UserError e) {
             queries.remove(seq);
-            throw failed;
+            throw e;
         }
     }
 
-    /** Ends the stream or the monitor with this number, if there is one. */
+    /** Stops the stream or monitor with this sequence number, if any. */
     void stop(long seq) {
         if (monitor != null && monitor == seq) monitor = null;
         Runnable end = streams.remove(seq);
         if (end != null) end.run();
     }
 
-    /** The client has disconnected. */
+    /** Stops all streams after the client has disconnected. */
     void close() {
         streams.values().forEach(Runnable::run);
         queries.values().forEach(Worker::stop);

@@ -13,35 +13,36 @@ import org.jspecify.annotations.Nullable;
 final class RttCommand {
     private RttCommand() {}
 
-    static int run(ClientCall call) {
-        if (!call.parse()) return ClientCall.FAILED;
-        return call.talk("Error getting coordinates: ", client -> {
-            List<String> nodes = new ArrayList<>(call.flags.rest());
+    static int run(Invocation call) {
+        if (!call.parse()) return Invocation.FAILURE;
+        return call.withClient("Error getting coordinates: ", client -> {
+            List<String> nodes = new ArrayList<>(call.flags.positional());
             if (nodes.size() == 1) {
                 try {
-                    RpcBody.Stats stats = client.ask(new RpcRequest.Stats(), RpcBody.Stats.class);
+                    RpcBody.Stats stats = client.call(new RpcRequest.Stats(), RpcBody.Stats.class);
                     nodes.add(stats.sections().getOrDefault("agent", Map.of()).getOrDefault("name", ""));
                 } catch (UserError failure) {
-                    return call.fail("Error querying agent: " + failure.why());
+                    return call.fail("Error querying agent: " + failure.reason());
                 }
             } else if (nodes.size() != 2) {
-                return call.misused("One or two node names must be specified");
+                return call.usageError("One or two node names must be specified");
             }
-            List<Coordinate> places = new ArrayList<>();
+            List<Coordinate> coordinates = new ArrayList<>();
             for (String node : nodes) {
-                Coordinate place = place(client, node);
-                if (place == null) return call.fail("Could not find a coordinate for node " + GoFlags.quoted(node));
-                places.add(place);
+                Coordinate coordinate = coordinate(client, node);
+                if (coordinate == null)
+                    return call.fail("Could not find a coordinate for node " + GoFlags.quoted(node));
+                coordinates.add(coordinate);
             }
-            double millis = places.get(0).distanceNanos(places.get(1)) / 1e6;
+            double millis = coordinates.get(0).distanceNanos(coordinates.get(1)) / 1e6;
             String text =
                     String.format(Locale.ROOT, "Estimated %s <-> %s rtt: %.3f ms", nodes.get(0), nodes.get(1), millis);
-            return call.done(text, "node1", nodes.get(0), "node2", nodes.get(1), "rtt_ms", millis);
+            return call.succeed(text, "node1", nodes.get(0), "node2", nodes.get(1), "rtt_ms", millis);
         });
     }
 
-    private static @Nullable Coordinate place(RpcClient client, String node) throws UserError {
-        var answer = client.ask(new RpcRequest.GetCoordinate(node), RpcBody.Coordinate.class);
-        return answer.ok() ? answer.coord().coordinate() : null;
+    private static @Nullable Coordinate coordinate(RpcClient client, String node) throws UserError {
+        var response = client.call(new RpcRequest.GetCoordinate(node), RpcBody.Coordinate.class);
+        return response.ok() ? response.coord().coordinate() : null;
     }
 }

@@ -9,8 +9,10 @@ import dev.grapevine.serf.node.SerfNode;
 import dev.grapevine.serf.node.SerfQuery;
 import dev.grapevine.store.PrivateFile;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -24,8 +26,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running agent: a node, its log, its tags file, and its event handlers. Its methods block until they are done.
- * Exceptions carry the real agent's texts.
+ * The running agent: a node with its log, tags file and event handlers. Methods block until they are done, and error
+ * messages follow Serf's.
  */
 final class SerfAgent implements AutoCloseable {
     private final SerfNode node;
@@ -41,9 +43,9 @@ final class SerfAgent implements AutoCloseable {
     private volatile boolean left;
 
     /**
-     * An agent around a running node.
+     * Wraps a running node.
      *
-     * @param handlers the list that the node's listener calls for events; the agent adds to it
+     * @param handlers the list that the node's listener dispatches to; the agent adds to it
      */
     SerfAgent(
             SerfNode node,
@@ -63,38 +65,40 @@ final class SerfAgent implements AutoCloseable {
     /** Logs an event of the node, and passes member events, user events and queries to the handlers. */
     static void onEvent(SerfEvent event, AgentLog log, List<Consumer<SerfEvent>> handlers) {
         switch (event) {
-            case SerfEvent.LogMessage(SerfEvent.LogLevel severity, String source, String text) ->
+            case SerfEvent.LogMessage(SerfEvent.LogLevel level, String source, String text) ->
                 log.log(
-                        switch (severity) {
+                        switch (level) {
                             case DEBUG -> LogLevel.DEBUG;
                             case INFO -> LogLevel.INFO;
                             case WARN -> LogLevel.WARN;
                             case ERR -> LogLevel.ERR;
                         },
-                        source + ": " + oneLine(text));
+                        source + ": " + sanitize(text));
             case SerfEvent.MembersChanged changed ->
-                received(changed, changed.change().wireName(), log, handlers);
-            case SerfEvent.UserEventReceived user -> received(user, "user-event: " + user.name(), log, handlers);
-            case SerfEvent.QueryReceived query -> received(query, "query: " + query.name(), log, handlers);
+                dispatch(changed, changed.change().wireName(), log, handlers);
+            case SerfEvent.UserEventReceived user -> dispatch(user, "user-event: " + user.name(), log, handlers);
+            case SerfEvent.QueryReceived query -> dispatch(query, "query: " + query.name(), log, handlers);
             case SerfEvent.WaitingForName(var holder, String waitingFor) ->
                 log.warn("serf: our name is held by " + holder + ": waiting for " + waitingFor);
             case SerfEvent.NameRegained() -> log.info("serf: our name is ours again");
             case SerfEvent.Isolated(int knownOthers) ->
-                log.warn("serf: isolated: none of " + knownOthers + " known members answers; trying on");
-            case SerfEvent.Reconnected(String node) -> log.info("serf: no longer isolated: " + node + " answers");
+                log.warn("serf: isolated: none of " + knownOthers + " known members is reachable; retrying");
+            case SerfEvent.Reconnected(String node) -> log.info("serf: no longer isolated: " + node + " is reachable");
             default -> {
-                // the real agent does not log these
+                // Serf does not log the others
             }
         }
     }
 
-    /** Strangers choose names, which must not look like lines of the log, nor steer a terminal. */
-    private static String oneLine(String text) {
+    /**
+     * Replaces control characters, so that a name chosen by a peer cannot forge log lines or inject terminal escapes.
+     */
+    private static String sanitize(String text) {
         return text.replaceAll("\\p{Cc}", "?");
     }
 
-    private static void received(SerfEvent event, String text, AgentLog log, List<Consumer<SerfEvent>> handlers) {
-        log.info("agent: Received event: " + oneLine(text));
+    private static void dispatch(SerfEvent event, String text, AgentLog log, List<Consumer<SerfEvent>> handlers) {
+        log.info("agent: Received event: " + sanitize(text));
         for (Consumer<SerfEvent> handler : handlers) handler.accept(event);
     }
 
@@ -106,7 +110,7 @@ final class SerfAgent implements AutoCloseable {
         return node;
     }
 
-    /** Adds a handler of member events, user events and queries, which must not block. */
+    /** Adds a handler for member events, user events and queries. It must not block. */
     void addHandler(Consumer<SerfEvent> handler) {
         handlers.add(handler);
     }
@@ -115,12 +119,12 @@ final class SerfAgent implements AutoCloseable {
         handlers.remove(handler);
     }
 
-    /** Adds a listener that receives the name of each counted event. */
-    void whenCounted(Consumer<String> counter) {
+    /** Adds a listener that receives the name of each incremented counter. */
+    void onCount(Consumer<String> counter) {
         counters.add(counter);
     }
 
-    /** Counts one of {@code name}. */
+    /** Increments a counter. */
     void count(String name) {
         for (Consumer<String> counter : counters) counter.accept(name);
     }
@@ -133,10 +137,10 @@ final class SerfAgent implements AutoCloseable {
     }
 
     void forceLeave(String name, boolean prune) throws UserError {
-        String how = prune ? " (prune)" : "";
-        log.info("agent: Force leaving node" + how + ": " + name);
+        String suffix = prune ? " (prune)" : "";
+        log.info("agent: Force leaving node" + suffix + ": " + name);
         SerfCommand command = new SerfCommand.ForceLeave(name, prune);
-        await("failed to remove node" + how, node.command(command, SerfCommand.Done.class));
+        await("failed to remove node" + suffix, node.command(command, SerfCommand.Done.class));
     }
 
     void userEvent(String name, @Nullable Bytes payload, boolean coalesce) throws UserError {
@@ -168,7 +172,7 @@ final class SerfAgent implements AutoCloseable {
         return await(node.command(command, SerfCommand.KeyResult.class));
     }
 
-    /** Deletes, then sets. */
+    /** Deletes tags, then sets tags. */
     void updateTags(Map<String, String> set, List<String> delete) throws UserError {
         synchronized (tagsLock) {
             Map<String, String> changed = new LinkedHashMap<>(tags);
@@ -185,12 +189,12 @@ final class SerfAgent implements AutoCloseable {
             tags = new LinkedHashMap<>(changed);
             if (tagsFile == null) return;
             try {
-                // Written only now: a file with tags that the node refuses would keep the agent from starting again.
+                // Write only after the node accepted the tags; a file with invalid tags would prevent a restart.
                 PrivateFile.write(tagsFile, GoJson.of(GoJson.sorted(changed)));
-            } catch (IOException failed) {
-                String why = "Failed to write tags file: " + GoErrors.text(failed, "open", tagsFile);
-                log.error("agent: " + why);
-                throw new UserError(why);
+            } catch (IOException e) {
+                String message = "Failed to write tags file: " + JsonFiles.describe(e, tagsFile);
+                log.error("agent: " + message);
+                throw new UserError(message);
             }
         }
     }
@@ -201,15 +205,15 @@ final class SerfAgent implements AutoCloseable {
 
     SerfMember self() {
         for (SerfMember member : members()) if (member.name().equals(node.name())) return member;
-        throw new IllegalStateException("the node does not know itself");
+        throw new IllegalStateException("the local node is missing from the member list");
     }
 
     Map<String, Map<String, String>> stats() {
-        SerfStats figures = node.stats();
+        SerfStats stats = node.stats();
         Map<String, String> serf = new TreeMap<>();
-        for (RecordComponent each : SerfStats.class.getRecordComponents())
-            if (each.getType().isPrimitive()) serf.put(snakeCase(each.getName()), figure(figures, each));
-        if (figures.coordinateResets() < 0) serf.remove("coordinate_resets");
+        for (RecordComponent component : SerfStats.class.getRecordComponents())
+            if (component.getType().isPrimitive()) serf.put(snakeCase(component.getName()), valueOf(stats, component));
+        if (stats.coordinateResets() < 0) serf.remove("coordinate_resets");
         Map<String, String> handlerTexts = new TreeMap<>();
         for (EventScript script : scripts.scripts())
             handlerTexts.put(script.filter().event() + ":" + script.filter().name(), script.script());
@@ -217,7 +221,7 @@ final class SerfAgent implements AutoCloseable {
         sections.put("agent", Map.of("name", node.name()));
         sections.put("runtime", runtime());
         sections.put("serf", serf);
-        sections.put("tags", figures.tags());
+        sections.put("tags", stats.tags());
         sections.put("event_handlers", handlerTexts);
         return sections;
     }
@@ -230,15 +234,15 @@ final class SerfAgent implements AutoCloseable {
         return text.toString();
     }
 
-    private static String figure(SerfStats figures, RecordComponent component) {
+    private static String valueOf(SerfStats stats, RecordComponent component) {
         try {
-            return String.valueOf(component.getAccessor().invoke(figures));
-        } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException(impossible);
+            return String.valueOf(component.getAccessor().invoke(stats));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    /** Uses the real agent's names. Its goroutines are threads here. */
+    /** Returns the runtime section with Serf's keys; threads are reported as goroutines. */
     private static Map<String, String> runtime() {
         Map<String, String> runtime = new TreeMap<>();
         String os = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
@@ -249,15 +253,24 @@ final class SerfAgent implements AutoCloseable {
         String processors = String.valueOf(Runtime.getRuntime().availableProcessors());
         runtime.put("max_procs", processors);
         runtime.put("cpu_count", processors);
-        runtime.put("goroutines", String.valueOf(threads()));
+        runtime.put(
+                "goroutines", String.valueOf(ManagementFactory.getThreadMXBean().getThreadCount()));
         return runtime;
     }
 
-    /** Without JMX, which takes longer to load than an agent takes to start. */
-    private static int threads() {
-        ThreadGroup all = Thread.currentThread().getThreadGroup();
-        while (all.getParent() != null) all = all.getParent();
-        return all.activeCount();
+    /**
+     * Decodes an encryption key.
+     *
+     * @throws IllegalArgumentException unless it is padded base64, as Serf requires
+     */
+    static Bytes decodeKey(String base64) {
+        if (base64.length() % 4 != 0)
+            throw new IllegalArgumentException("invalid base64: length is not a multiple of 4");
+        try {
+            return Bytes.of(Base64.getDecoder().decode(base64));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("invalid base64: " + e.getMessage(), e);
+        }
     }
 
     /** Leaves the cluster gracefully. */
@@ -267,7 +280,7 @@ final class SerfAgent implements AutoCloseable {
         await(node.leave());
     }
 
-    /** Completes when the agent is closed. */
+    /** Returns a future that completes when the agent is closed. */
     CompletableFuture<Void> shutdown() {
         return shutdown;
     }
@@ -285,28 +298,28 @@ final class SerfAgent implements AutoCloseable {
         shutdown.complete(null);
     }
 
-    /** As below; logs a failure first. */
-    private <T> T await(String complaint, CompletableFuture<T> future) throws UserError {
+    /** Waits for {@code future} and logs a failure before throwing it. */
+    private <T> T await(String errorPrefix, CompletableFuture<T> future) throws UserError {
         try {
             return await(future);
-        } catch (UserError failed) {
-            log.warn("agent: " + complaint + ": " + failed.why());
-            throw failed;
+        } catch (UserError e) {
+            log.warn("agent: " + errorPrefix + ": " + e.reason());
+            throw e;
         }
     }
 
     static <T> T await(CompletableFuture<T> future) throws UserError {
         try {
             return future.get();
-        } catch (ExecutionException failed) {
-            throw new UserError(reason(failed));
-        } catch (InterruptedException stop) {
+        } catch (ExecutionException e) {
+            throw new UserError(reason(e));
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new UserError("interrupted");
         }
     }
 
-    /** The message inside a future's failure. */
+    /** Returns the message of the cause of a failed future. */
     static String reason(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)

@@ -11,9 +11,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends figures as lines {@code name:value|type} to a statsd (datagrams of up to 1,400 bytes) or a statsite (one TCP
- * connection, opened again when it breaks), at most every tenth of a second. Up to 4,096 lines wait; more are lost. An
- * unreachable server is logged once, and tried again. Source: armon/go-metrics, statsd.go and statsite.go.
+ * Sends metrics as {@code name:value|type} lines to statsd (UDP packets of up to 1,400 bytes) or statsite (one TCP
+ * connection, reopened on failure), batched over 100 ms. Up to 4,096 lines are queued; the rest are dropped. An
+ * unreachable server is logged once and retried. Source: armon/go-metrics, statsd.go and statsite.go.
  */
 final class StatsSink implements AutoCloseable {
     enum Type {
@@ -21,46 +21,46 @@ final class StatsSink implements AutoCloseable {
         COUNTER("c"),
         SAMPLE("ms");
 
-        private final String letters;
+        private final String suffix;
 
-        Type(String letters) {
-            this.letters = letters;
+        Type(String suffix) {
+            this.suffix = suffix;
         }
     }
 
-    private static final int MAX_WAITING = 4_096;
+    private static final int MAX_QUEUED = 4_096;
     private static final int MAX_PACKET_BYTES = 1_400;
     private static final long FLUSH_NANOS = 100_000_000;
     private static final int CONNECT_MILLIS = 5_000;
 
-    private final String to;
-    private final boolean stream;
+    private final String address;
+    private final boolean tcp;
     private final AgentLog log;
-    private final Worker worker = new Worker("stats", MAX_WAITING, () -> {});
+    private final Worker worker = new Worker("stats", MAX_QUEUED, () -> {});
     private final StringBuilder packet = new StringBuilder();
     private @Nullable Socket connection;
-    private boolean complained;
+    private boolean errorLogged;
 
-    private StatsSink(String to, boolean stream, AgentLog log) {
-        this.to = to;
-        this.stream = stream;
+    private StatsSink(String address, boolean tcp, AgentLog log) {
+        this.address = address;
+        this.tcp = tcp;
         this.log = log;
     }
 
-    /** Datagrams to a statsd at {@code host:port}. */
-    static StatsSink statsd(String to, AgentLog log) {
-        return new StatsSink(to, false, log);
+    /** Creates a UDP sink for the statsd at {@code host:port}. */
+    static StatsSink statsd(String address, AgentLog log) {
+        return new StatsSink(address, false, log);
     }
 
-    /** A stream to a statsite at {@code host:port}. */
-    static StatsSink statsite(String to, AgentLog log) {
-        return new StatsSink(to, true, log);
+    /** Creates a TCP sink for the statsite at {@code host:port}. */
+    static StatsSink statsite(String address, AgentLog log) {
+        return new StatsSink(address, true, log);
     }
 
-    /** Adds a figure; never blocks. */
+    /** Queues a metric without blocking. */
     void add(String name, double value, Type type) {
         String line = name.replace(':', '_').replace(' ', '_') + ":" + String.format(Locale.ROOT, "%f", value) + "|"
-                + type.letters + "\n";
+                + type.suffix + "\n";
         worker.execute(() -> write(line));
     }
 
@@ -75,38 +75,38 @@ final class StatsSink implements AutoCloseable {
         byte[] bytes = packet.toString().getBytes(StandardCharsets.UTF_8);
         packet.setLength(0);
         try {
-            if (stream) connected().getOutputStream().write(bytes);
+            if (tcp) connected().getOutputStream().write(bytes);
             else {
                 try (DatagramSocket socket = new DatagramSocket()) {
-                    socket.send(new DatagramPacket(bytes, bytes.length, HostPort.parse(to, "")));
+                    socket.send(new DatagramPacket(bytes, bytes.length, HostPort.parse(address, "")));
                 }
             }
-            complained = false;
-        } catch (IOException | UserError gone) {
-            if (!complained) log.error("agent: Error sending metrics to " + to + ": " + gone.getMessage());
-            complained = true;
+            errorLogged = false;
+        } catch (IOException | UserError e) {
+            if (!errorLogged) log.error("agent: Error sending metrics to " + address + ": " + e.getMessage());
+            errorLogged = true;
             disconnect();
         }
     }
 
     private Socket connected() throws IOException, UserError {
-        Socket open = connection;
-        if (open != null) return open;
-        InetSocketAddress at = HostPort.parse(to, "");
-        open = new Socket();
-        connection = open;
-        open.connect(at, CONNECT_MILLIS);
-        return open;
+        Socket socket = connection;
+        if (socket != null) return socket;
+        InetSocketAddress resolved = HostPort.parse(address, "");
+        socket = new Socket();
+        connection = socket;
+        socket.connect(resolved, CONNECT_MILLIS);
+        return socket;
     }
 
     private void disconnect() {
-        Socket open = connection;
+        Socket socket = connection;
         connection = null;
-        if (open == null) return;
+        if (socket == null) return;
         try {
-            open.close();
-        } catch (IOException closed) {
-            log.debug("agent: " + closed.getMessage());
+            socket.close();
+        } catch (IOException e) {
+            log.debug("agent: " + e.getMessage());
         }
     }
 

@@ -10,13 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to the system's log through the program {@code logger} of util-linux, because the JDK cannot send to that kind
- * of socket. A slow system log loses lines but never delays the agent; up to 4,096 lines wait.
+ * Writes to syslog through util-linux's {@code logger}, because the JDK does not support Unix datagram sockets. A slow
+ * syslog never blocks the agent: up to 4,096 lines are queued and the rest are dropped.
  */
 final class Syslog implements AutoCloseable {
-    private static final int MAX_WAITING = 4_096;
+    private static final int MAX_QUEUED = 4_096;
     private static final long CONNECT_MILLIS = 100;
-    private static final long CLOSE_MILLIS = 500; // for the last lines
+    private static final long CLOSE_MILLIS = 500; // to flush the last lines
     private static final List<String> SOCKETS = List.of("/dev/log", "/var/run/syslog", "/var/run/log");
     private static final List<String> FACILITIES = List.of(
             "KERN", "USER", "MAIL", "DAEMON", "AUTH", "SYSLOG", "LPR", "NEWS", "UUCP", "CRON", "AUTHPRIV", "FTP");
@@ -24,33 +24,33 @@ final class Syslog implements AutoCloseable {
 
     private final int facility;
     private final Process logger;
-    private final Worker worker = new Worker("syslog", MAX_WAITING, () -> {});
+    private final Worker worker = new Worker("syslog", MAX_QUEUED, () -> {});
 
     private Syslog(int facility, Process logger) {
         this.facility = facility;
         this.logger = logger;
     }
 
-    /** Opens the system's log and copies to it what the agent's log shows; null if the agent is not to do so. */
+    /** Copies the agent's log to syslog; returns null if that is not enabled. */
     static @Nullable Syslog open(AgentConfig config, AgentLog log) throws UserError {
-        if (!config.isOn("enable_syslog")) return null;
+        if (!config.isEnabled("enable_syslog")) return null;
         try {
-            Syslog syslog = open(config.text("syslog_facility"));
+            Syslog syslog = open(config.string("syslog_facility"));
             log.addMonitor((level, line) -> {
-                // The system's log adds its own times and levels.
-                if (log.shows(level)) syslog.log(level, line.substring(line.indexOf("] ") + 2));
+                // Syslog adds its own timestamp and level.
+                if (log.isEnabled(level)) syslog.log(level, line.substring(line.indexOf("] ") + 2));
             });
             return syslog;
-        } catch (IOException failed) {
-            throw new UserError("Syslog setup failed: " + failed.getMessage());
+        } catch (IOException e) {
+            throw new UserError("Syslog setup failed: " + e.getMessage());
         }
     }
 
     /**
-     * Opens the system's log.
+     * Connects to syslog.
      *
      * @param facility for example {@code LOCAL0}
-     * @throws IOException if the system has no log, or no {@code logger}; the message is for the user
+     * @throws IOException if syslog or {@code logger} is unavailable
      */
     static Syslog open(String facility) throws IOException {
         int code = code(facility);
@@ -60,9 +60,9 @@ final class Syslog implements AutoCloseable {
         String id = "--id=" + ProcessHandle.current().pid();
         Syslog syslog = open(code, List.of("logger", "--socket-errors=on", "--prio-prefix", id, "-t", "serf"));
         try {
-            // The program ends at once if nothing reads the log.
+            // logger exits immediately if no syslog daemon is listening.
             if (!syslog.logger.waitFor(CONNECT_MILLIS, TimeUnit.MILLISECONDS)) return syslog;
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         syslog.close();
@@ -77,19 +77,19 @@ final class Syslog implements AutoCloseable {
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                             .redirectError(ProcessBuilder.Redirect.DISCARD)
                             .start());
-        } catch (IOException missing) {
-            throw new IOException("the program 'logger' (util-linux) is needed and cannot be run", missing);
+        } catch (IOException e) {
+            throw new IOException("the program 'logger' (util-linux) is needed and cannot be run", e);
         }
     }
 
-    /** The facility's number, or -1. */
+    /** Returns the facility code, or -1 if the name is unknown. */
     static int code(String facility) {
         String name = facility.toUpperCase(Locale.ROOT);
         if (name.matches("LOCAL[0-7]")) return LOCAL0 + name.charAt(5) - '0';
         return FACILITIES.indexOf(name);
     }
 
-    /** Adds a line, or drops it if too many wait. */
+    /** Queues a line, or drops it if the queue is full. */
     void log(LogLevel level, String text) {
         int severity = switch (level) {
             case TRACE -> 7;
@@ -106,8 +106,8 @@ final class Syslog implements AutoCloseable {
         try {
             logger.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
             logger.getOutputStream().flush();
-        } catch (IOException over) {
-            // The logger has ended. The console has all lines.
+        } catch (IOException e) {
+            // logger has exited; the line still goes to the console.
         }
     }
 
@@ -117,7 +117,7 @@ final class Syslog implements AutoCloseable {
         try {
             worker.awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
             logger.getOutputStream().close();
-        } catch (IOException | InterruptedException over) {
+        } catch (IOException | InterruptedException e) {
             logger.destroy();
         }
     }

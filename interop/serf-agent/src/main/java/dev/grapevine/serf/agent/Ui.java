@@ -2,19 +2,19 @@ package dev.grapevine.serf.agent;
 
 import java.io.PrintWriter;
 
-/** Prints the three kinds of lines that the real program has, all on standard output, each with its prefix. */
+/** Prints Serf's three kinds of output lines, each with its prefix and all to standard output. */
 record Ui(PrintWriter out, String outputPrefix, String infoPrefix, String errorPrefix) {
-    /** As the client commands print. */
+    /** Returns the style of the client commands. */
     static Ui plain(PrintWriter out) {
         return new Ui(out, "", "", "");
     }
 
-    /** As {@code serf agent} prints. */
+    /** Returns the style of {@code serf agent}. */
     static Ui agent(PrintWriter out) {
         return new Ui(out, "==> ", "    ", "==> ");
     }
 
-    /** As {@code serf keys} prints. */
+    /** Returns the style of {@code serf keys}. */
     static Ui keys(PrintWriter out) {
         return new Ui(out, "", "==> ", "");
     }

@@ -1,17 +1,17 @@
 package dev.grapevine.serf.agent;
 
-/** An error for the user. It has no stack trace, because it is no bug. */
+/** An error to show to the user. It has no stack trace, since it does not indicate a bug. */
 class UserError extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final String why;
+    private final String reason;
 
-    UserError(String why) {
-        super(why, null, false, false);
-        this.why = why;
+    UserError(String reason) {
+        super(reason, null, false, false);
+        this.reason = reason;
     }
 
-    final String why() {
-        return why;
+    final String reason() {
+        return reason;
     }
 }

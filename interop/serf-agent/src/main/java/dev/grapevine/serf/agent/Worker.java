@@ -4,30 +4,30 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Runs tasks one after another on a thread of its own. A limited number wait; more are dropped, so nobody waits. */
+/** A single-threaded executor with a bounded queue. Excess tasks are dropped, so submitters never block. */
 final class Worker extends ThreadPoolExecutor {
-    /** @param dropped runs for each task that finds no room */
-    Worker(String name, int most, Runnable dropped) {
+    /** Creates a worker that calls {@code onDropped} for each task that does not fit in the queue. */
+    Worker(String name, int capacity, Runnable onDropped) {
         super(
                 1,
                 1,
                 0,
                 TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(most),
+                new LinkedBlockingQueue<>(capacity),
                 Thread.ofVirtual().name(name).factory(),
                 (task, worker) -> {
-                    if (!worker.isShutdown()) dropped.run();
+                    if (!worker.isShutdown()) onDropped.run();
                 });
     }
 
-    /** Adds the last task, which always has room. */
-    void last(Runnable task) {
+    /** Submits a final task, evicting the oldest if the queue is full, and shuts down. */
+    void executeLast(Runnable task) {
         while (getQueue().remainingCapacity() == 0) getQueue().poll();
         execute(task);
         shutdown();
     }
 
-    /** Drops what waits. A running task goes on. */
+    /** Discards the queued tasks and shuts down. A running task is not interrupted. */
     void stop() {
         getQueue().clear();
         shutdown();

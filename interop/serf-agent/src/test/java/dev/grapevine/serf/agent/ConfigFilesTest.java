@@ -27,35 +27,35 @@ class ConfigFilesTest {
         file("ignored.txt", "{");
         AgentConfig config = read(
                 List.of("-config-dir", folder.toString(), "-join=c", "-tag=os=y", "-retry-interval=2s", "-protocol=4"));
-        assertThat(config.text("node_name")).isEqualTo("from-b");
+        assertThat(config.string("node_name")).isEqualTo("from-b");
         assertThat(config.tags()).isEqualTo(Map.of("dc", "2", "os", "y"));
-        assertThat(config.texts("start_join")).containsExactly("a", "b", "c");
+        assertThat(config.strings("start_join")).containsExactly("a", "b", "c");
         assertThat(config.number("retry_interval")).isEqualTo(2_000_000_000L);
         assertThat(config.number("protocol")).isEqualTo(4);
-        assertThat(config.text("bind")).isEqualTo("0.0.0.0");
+        assertThat(config.string("bind")).isEqualTo("0.0.0.0");
     }
 
     @Test
-    void capitalNamesFractionsAndNullsAreRead() throws Exception {
+    void acceptsMixedCaseKeysFractionsAndNulls() throws Exception {
         String odd = file(
                 "odd.json",
                 "{\"Node_Name\": \"x\", \"protocol\": 4.7, \"tags\": null, \"retry_interval\": \"\"} and so on");
         String nothing = file("null.json", "null");
         AgentConfig config = read(List.of("-config-file", odd, "-config-file", nothing));
-        assertThat(config.text("node_name")).isEqualTo("x");
+        assertThat(config.string("node_name")).isEqualTo("x");
         assertThat(config.number("protocol")).isEqualTo(4);
         assertThat(config.tags()).isEmpty();
         assertThat(config.number("retry_interval")).isEqualTo(30_000_000_000L);
     }
 
     @Test
-    void theKeysOfLaterReleasesAreTakenToo() throws Exception {
+    void acceptsKeysOfNewerSerfReleases() throws Exception {
         String later = file(
                 "later.json",
                 "{\"validate_node_names\": true, \"mdns\": {\"interface\": \"eth1\", \"disable_ipv6\": true}}");
         AgentConfig config = read(List.of("-config-file", later));
-        assertThat(config.text("mdns.interface")).isEqualTo("eth1");
-        assertThat(config.isOn("mdns.disable_ipv6")).isTrue();
+        assertThat(config.string("mdns.interface")).isEqualTo("eth1");
+        assertThat(config.isEnabled("mdns.disable_ipv6")).isTrue();
         String wrong = file("wrong.json", "{\"mdns\": {\"foo\": 1}}");
         assertThatThrownBy(() -> read(List.of("-config-file", wrong)))
                 .hasMessageContaining("'mdns' has invalid keys: foo");
@@ -70,17 +70,24 @@ class ConfigFilesTest {
     }
 
     @Test
-    void unknownKeysAndWrongTypesAreNamed() throws Exception {
+    void reportsUnknownKeysAndWrongTypes() throws Exception {
         String bogus = file("bogus.json", "{\"bogus\": 1, \"also\": 2}");
         assertThatThrownBy(() -> read(List.of("-config-file", bogus)))
                 .hasMessage(
                         "Error decoding '" + bogus + "': 1 error(s) decoding:\n\n* '' has invalid keys: also, bogus");
         String wrong = file("wrong.json", "{\"protocol\": \"five\"}");
         assertThatThrownBy(() -> read(List.of("-config-file", wrong)))
-                .hasMessageContaining("'protocol' expected type 'int', got unconvertible type 'string', value: 'five'");
+                .hasMessageContaining("'protocol' expected type 'int', got string: five");
         String missing = folder.resolve("missing.json").toString();
         assertThatThrownBy(() -> read(List.of("-config-file", missing)))
-                .hasMessage("Error reading '" + missing + "': open " + missing + ": no such file or directory");
+                .hasMessage("Error reading '" + missing + "': " + missing + ": no such file or directory");
+    }
+
+    @Test
+    void invalidJsonIsReportedWithItsLine() throws Exception {
+        String broken = file("broken.json", "{\n  \"node_name\" \"x\"}");
+        assertThatThrownBy(() -> read(List.of("-config-file", broken)))
+                .hasMessageStartingWith("Error decoding '" + broken + "': invalid JSON at line 2");
     }
 
     @Test
@@ -92,7 +99,7 @@ class ConfigFilesTest {
                         new EventScript(new EventFilter("user", "deploy"), "echo a=b"));
         assertThat(EventScript.parse("run.sh")).containsExactly(new EventScript(new EventFilter("*", ""), "run.sh"));
         assertThat(new EventFilter("foo", "").isValid()).isFalse();
-        assertThat(EventScript.parse("query:load=x").getFirst().described())
+        assertThat(EventScript.parse("query:load=x").getFirst().description())
                 .isEqualTo("Event 'query:load' invoking 'x'");
     }
 

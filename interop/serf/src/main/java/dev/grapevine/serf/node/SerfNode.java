@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * the node. A rejected command fails its future with {@link dev.grapevine.core.RefusedException}. After {@link #close},
+ * the node. A rejected command fails its future with {@link dev.grapevine.core.RejectedException}. After {@link #close},
  * futures fail with {@link java.util.concurrent.RejectedExecutionException}. Call {@link #leave} before {@link #close}
  * for a graceful leave; otherwise the other members report a failure.
  */

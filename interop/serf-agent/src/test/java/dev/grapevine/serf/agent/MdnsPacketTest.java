@@ -21,7 +21,7 @@ import org.xbill.DNS.Section;
  * Multicast DNS messages; the real agent's (serf 0.9.4, {@code serf agent -discover=blue}) were captured on a veth
  * pair.
  */
-class DiscoveryPacketTest {
+class MdnsPacketTest {
     private static final Bytes REAL_QUESTION =
             Bytes.hex("4e49000000010000000000000a5f736572665f626c7565045f746370056c6f63616c00000c0001");
     private static final Bytes REAL_ANSWER =
@@ -30,30 +30,33 @@ class DiscoveryPacketTest {
                     + "0001c02d0010000100000078001413536572662027626c75652720636c7573746572");
 
     static LongStream seeds() {
-        Long given = Long.getLong("grapevine.seed");
-        return given == null ? LongStream.range(1, 5) : LongStream.of(given);
+        Long seed = Long.getLong("grapevine.seed");
+        return seed == null ? LongStream.range(1, 5) : LongStream.of(seed);
     }
 
-    private static Address at(String ip) throws Exception {
+    private static Address address(String ip) throws Exception {
         return Address.of(InetAddress.getByName(ip).getAddress(), 7946);
     }
 
     @Test
-    void ourMessagesAreTheRealAgents() throws Exception {
-        assertThat(Discovery.read(ByteBuffer.wrap(REAL_QUESTION.array()))).isNotNull();
-        byte[] question = Discovery.question(0x4E49, Discovery.service("blue")).toWire();
+    void messagesMatchSerfs() throws Exception {
+        assertThat(MdnsDiscovery.read(ByteBuffer.wrap(REAL_QUESTION.array()))).isNotNull();
+        byte[] question =
+                MdnsDiscovery.question(0x4E49, MdnsDiscovery.service("blue")).toWire();
         assertThat(Bytes.of(question)).isEqualTo(REAL_QUESTION);
-        Message answer = Discovery.answer("blue", "ma", "vm", at("10.77.0.1"));
+        Message answer = MdnsDiscovery.answer("blue", "ma", "vm", address("10.77.0.1"));
         Message real = new Message(REAL_ANSWER.array());
         assertThat(answer.getHeader()).hasToString(real.getHeader().toString());
         assertThat(answer.sectionToString(Section.ANSWER)).isEqualTo(real.sectionToString(Section.ANSWER));
     }
 
     @Test
-    void theRealAgentsAnswerHoldsItsAddress() throws Exception {
+    void extractsTheAddressFromSerfsResponse() throws Exception {
         ByteBuffer answer = ByteBuffer.wrap(REAL_ANSWER.array());
-        assertThat(Discovery.addresses(answer, Discovery.service("blue"))).containsExactly("10.77.0.1:7946");
-        assertThat(Discovery.addresses(answer, Discovery.service("green"))).isEmpty();
+        assertThat(MdnsDiscovery.addresses(answer, MdnsDiscovery.service("blue")))
+                .containsExactly("10.77.0.1:7946");
+        assertThat(MdnsDiscovery.addresses(answer, MdnsDiscovery.service("green")))
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -64,47 +67,47 @@ class DiscoveryPacketTest {
         "2001:db8::1, 2001:db8::2, 64, true",
         "2001:db8::1, 10.77.0.1, 0, false"
     })
-    void onlyNeighboursAreAnswered(String asking, String own, int bits, boolean near) throws Exception {
-        assertThat(Discovery.isWithin(
-                        InetAddress.getByName(asking).getAddress(),
-                        InetAddress.getByName(own).getAddress(),
+    void subnetCheck(String sender, String local, int bits, boolean expected) throws Exception {
+        assertThat(MdnsDiscovery.isInSubnet(
+                        InetAddress.getByName(sender).getAddress(),
+                        InetAddress.getByName(local).getAddress(),
                         bits))
-                .isEqualTo(near);
+                .isEqualTo(expected);
     }
 
     @Test
     void anIpv6AddressIsWrittenAndRead() throws Exception {
-        byte[] answer =
-                Discovery.answer("blue", "node-6", "host", at("fd00::6")).toWire();
-        assertThat(Discovery.addresses(ByteBuffer.wrap(answer), Discovery.service("blue")))
+        byte[] answer = MdnsDiscovery.answer("blue", "node-6", "host", address("fd00::6"))
+                .toWire();
+        assertThat(MdnsDiscovery.addresses(ByteBuffer.wrap(answer), MdnsDiscovery.service("blue")))
                 .containsExactly("[fd00::6]:7946");
     }
 
     @Test
-    void aNameThatPointsToItselfIsRefused() {
+    void rejectsACompressionLoop() {
         ByteBuffer packet = ByteBuffer.wrap(REAL_QUESTION.array().clone());
         packet.putShort(12, (short) 0xC00C);
-        assertThat(Discovery.read(packet)).isNull();
+        assertThat(MdnsDiscovery.read(packet)).isNull();
     }
 
     @Test
-    void aNameThatDoesNotFitIsRefusedWhenItIsWritten() {
-        assertThatThrownBy(() -> Discovery.service("x".repeat(64))).hasMessageContaining("too long");
+    void rejectsAnOverlongLabel() {
+        assertThatThrownBy(() -> MdnsDiscovery.service("x".repeat(64))).hasMessageContaining("too long");
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
-    void damagedMessagesAreReadOrRefused(long seed) throws Exception {
+    void corruptMessagesAreParsedOrRejected(long seed) throws Exception {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = REAL_ANSWER.array().clone();
             for (int flips = random.nextInt(1, 6); flips > 0; flips--)
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             ByteBuffer packet = ByteBuffer.wrap(bytes, 0, random.nextInt(bytes.length + 1));
-            Discovery.addresses(packet, Discovery.service("blue"));
-            if (Discovery.read(packet) == null) refused++;
+            MdnsDiscovery.addresses(packet, MdnsDiscovery.service("blue"));
+            if (MdnsDiscovery.read(packet) == null) rejected++;
         }
-        assertThat(refused).isBetween(1_000, 19_999);
+        assertThat(rejected).isBetween(1_000, 19_999);
     }
 }

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks what an agent sends to statsd, statsite and the system's log, over real sockets and pipes. */
+/** Tests the output to statsd, statsite and syslog over real sockets and pipes. */
 @Timeout(60)
-class AgentReportingTest {
+class AgentReportingIT {
     private final AgentLog log =
             new AgentLog(Clock.systemUTC(), Ui.agent(new PrintWriter(Writer.nullWriter())), LogLevel.INFO);
 
@@ -37,13 +37,13 @@ class AgentReportingTest {
                 AgentMetrics metrics = new AgentMetrics(List.of(sink))) {
             metrics.onEvent(new SerfEvent.UserEventReceived(1, "a:b c", null, false));
             metrics.count("agent.ipc.accept");
-            StringBuilder said = new StringBuilder();
-            while (said.toString().lines().count() < 3) {
+            StringBuilder received = new StringBuilder();
+            while (received.toString().lines().count() < 3) {
                 DatagramPacket packet = new DatagramPacket(new byte[2_000], 2_000);
                 statsd.receive(packet);
-                said.append(new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8));
+                received.append(new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8));
             }
-            assertThat(said.toString().lines())
+            assertThat(received.toString().lines())
                     .containsExactly(
                             "serf-agent.serf.events:1.000000|c",
                             "serf-agent.serf.events.a_b_c:1.000000|c",
@@ -52,7 +52,7 @@ class AgentReportingTest {
     }
 
     @Test
-    void manyFiguresAreSplitOverDatagramsOfAnEthernetFrame() throws Exception {
+    void metricsAreSplitIntoPacketsBelowTheMtu() throws Exception {
         try (DatagramSocket statsd = new DatagramSocket(0, InetAddress.getLoopbackAddress());
                 StatsSink sink = StatsSink.statsd("127.0.0.1:" + statsd.getLocalPort(), log)) {
             for (int i = 0; i < 200; i++) sink.add("figure" + i, i, StatsSink.Type.GAUGE);
@@ -70,7 +70,7 @@ class AgentReportingTest {
     }
 
     @Test
-    void statsiteIsConnectedAgainAfterItWasGone() throws Exception {
+    void reconnectsToStatsite() throws Exception {
         try (ServerSocket statsite = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
                 StatsSink sink = StatsSink.statsite("127.0.0.1:" + statsite.getLocalPort(), log)) {
             sink.add("first", 1.5, StatsSink.Type.SAMPLE);
@@ -83,7 +83,7 @@ class AgentReportingTest {
                 sink.add("second", 2, StatsSink.Type.COUNTER);
                 try (Socket connection = statsite.accept()) {
                     return line(connection).equals("second:2.000000|c");
-                } catch (IOException notYet) {
+                } catch (IOException e) {
                     return false;
                 }
             });
@@ -96,7 +96,7 @@ class AgentReportingTest {
     }
 
     @Test
-    void theSystemsLogGetsFacilityAndSeverityWithEachLine(@TempDir Path folder) throws Exception {
+    void syslogLinesCarryFacilityAndSeverity(@TempDir Path folder) throws Exception {
         Path out = folder.resolve("out");
         try (Syslog syslog = Syslog.open(Syslog.code("local3"), List.of("/bin/sh", "-c", "cat > " + out))) {
             syslog.log(LogLevel.INFO, "agent: Serf agent starting");
@@ -110,7 +110,7 @@ class AgentReportingTest {
     private static String read(Path path) {
         try {
             return Files.readString(path);
-        } catch (IOException none) {
+        } catch (IOException e) {
             return "";
         }
     }

@@ -9,12 +9,12 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a client command: its output, and the flags that all commands share. With {@code --json} it prints one
- * JSON document instead of text, even for an error: {@code {"error": …}}.
+ * One invocation of a command: its output streams and the flags that all commands share. With {@code --json} it prints
+ * a single JSON document instead of text, even for an error: {@code {"error": …}}.
  */
-final class ClientCall {
-    static final int DONE = 0;
-    static final int FAILED = 1;
+final class Invocation {
+    static final int SUCCESS = 0;
+    static final int FAILURE = 1;
 
     private static final String DEFAULT_ADDRESS = "127.0.0.1:7373";
 
@@ -25,8 +25,8 @@ final class ClientCall {
     private final PrintWriter err;
     private Ui ui;
 
-    /** Prints to {@code out}, and errors in flags to {@code err}. */
-    ClientCall(
+    /** Creates an invocation that prints to {@code out}, and flag errors to {@code err}. */
+    Invocation(
             ClientCommand command,
             List<String> args,
             PrintWriter out,
@@ -55,21 +55,21 @@ final class ClientCall {
         ui = Ui.keys(out);
     }
 
-    /** Reads the flags, which the command has declared. If they are wrong, prints the usage and returns false. */
+    /** Parses the flags that the command has declared. Prints the usage and returns false if they are invalid. */
     boolean parse() {
         try {
             flags.parse(args);
             return true;
-        } catch (UserError wrong) {
-            if (!wrong.why().isEmpty()) complain(wrong.why());
+        } catch (UserError e) {
+            if (!e.reason().isEmpty()) printFlagError(e.reason());
             ui.output(command.usage());
             return false;
         }
     }
 
-    /** Prints on standard error what is wrong with the flags. */
-    void complain(String why) {
-        err.println(why);
+    /** Prints a flag error to standard error. */
+    void printFlagError(String message) {
+        err.println(message);
         err.flush();
     }
 
@@ -77,24 +77,24 @@ final class ClientCall {
         return flags.bool("json");
     }
 
-    /** Prints an error and returns {@link #FAILED}. */
-    int fail(String why) {
-        if (json()) ui.output(GoJson.of(Map.of("error", why)));
-        else ui.error(why);
-        return FAILED;
+    /** Prints an error and returns {@link #FAILURE}. */
+    int fail(String message) {
+        if (json()) ui.output(GoJson.of(Map.of("error", message)));
+        else ui.error(message);
+        return FAILURE;
     }
 
-    /** Prints an error about the command line with the usage, and returns {@link #FAILED}. */
-    int misused(String why) {
-        if (json()) return fail(why);
-        ui.error(why);
+    /** Prints a usage error followed by the usage, and returns {@link #FAILURE}. */
+    int usageError(String message) {
+        if (json()) return fail(message);
+        ui.error(message);
         ui.error("");
         ui.error(command.usage());
-        return FAILED;
+        return FAILURE;
     }
 
-    /** Prints the text, or the named values ({@code name, value, name, value …}) as JSON, and returns {@link #DONE}. */
-    int done(@Nullable String text, @Nullable Object... namedValues) {
+    /** Prints the text, or the named values ({@code name, value, name, value …}) as JSON, and returns {@link #SUCCESS}. */
+    int succeed(@Nullable String text, @Nullable Object... namedValues) {
         if (json()) {
             Map<String, @Nullable Object> values = new LinkedHashMap<>();
             for (int i = 0; i < namedValues.length; i += 2) values.put((String) namedValues[i], namedValues[i + 1]);
@@ -102,49 +102,49 @@ final class ClientCall {
         } else if (text != null) {
             ui.output(text);
         }
-        return DONE;
+        return SUCCESS;
     }
 
-    /** Prints one of two forms of a result, as {@code -format} says. */
+    /** Prints the result in the format selected by {@code -format}. */
     int formatted(String json, String text) {
-        String format = json() ? "json" : flags.text("format");
+        String format = json() ? "json" : flags.string("format");
         if (!format.equals("json") && !format.equals("text"))
             return fail("Encoding error: Invalid output format " + GoFlags.quoted(format));
         ui.output(format.equals("json") ? json : text);
-        return DONE;
+        return SUCCESS;
     }
 
-    /** A task with a connection to the agent; returns the exit code. */
-    interface Talk {
-        int with(RpcClient client) throws UserError;
+    /** An action that uses a connection to the agent and returns the exit code. */
+    interface RpcAction {
+        int run(RpcClient client) throws UserError;
     }
 
-    /** Connects to the agent and runs {@code talk}. If that fails, the error begins with {@code complaint}. */
-    int talk(String complaint, Talk talk) {
+    /** Connects to the agent and runs {@code action}. An error is printed with {@code errorPrefix}. */
+    int withClient(String errorPrefix, RpcAction action) {
         RpcClient client;
         try {
-            client = RpcClient.connect(flags.text("rpc-addr"), flags.text("rpc-auth"));
+            client = RpcClient.connect(flags.string("rpc-addr"), flags.string("rpc-auth"));
         } catch (UserError failure) {
-            return fail("Error connecting to Serf agent: " + failure.why());
+            return fail("Error connecting to Serf agent: " + failure.reason());
         }
         try (client) {
-            return talk.with(client);
+            return action.run(client);
         } catch (UserError failure) {
-            return fail(complaint + failure.why());
+            return fail(errorPrefix + failure.reason());
         }
     }
 
-    /** A latch that an interrupt (SIGINT) opens instead of ending the process. */
-    static CountDownLatch interrupts(Runnable then) {
+    /** Returns a latch that SIGINT counts down instead of terminating the process. */
+    static CountDownLatch onInterrupt(Runnable callback) {
         CountDownLatch latch = new CountDownLatch(1);
         Signals.on("INT", () -> {
             latch.countDown();
-            then.run();
+            callback.run();
         });
         return latch;
     }
 
-    /** Tags from {@code key=value} texts. */
+    /** Parses {@code key=value} pairs. */
     static Map<String, String> tags(List<String> pairs) throws UserError {
         Map<String, String> tags = new LinkedHashMap<>();
         for (String pair : pairs) {

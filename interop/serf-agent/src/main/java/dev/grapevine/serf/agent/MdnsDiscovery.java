@@ -46,47 +46,47 @@ import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
 
 /**
- * Finds members of a cluster on the local network by multicast DNS, and answers the searches of others: service
- * {@code _serf_<cluster>._tcp}, over IPv4 or IPv6 like the agent's own address. Source: hashicorp/serf,
+ * Discovers cluster members on the local network with mDNS, and responds to the queries of others. The service is
+ * {@code _serf_<cluster>._tcp}, on the IP version of the agent's own address. Source: hashicorp/serf,
  * cmd/serf/command/agent/mdns.go, and RFC 6762.
  */
-final class Discovery implements AutoCloseable {
+final class MdnsDiscovery implements AutoCloseable {
     private static final String GROUP = "224.0.0.251";
     private static final String GROUP6 = "ff02::fb";
     private static final int PORT = 5353;
     private static final long POLL_SECONDS = 60;
     private static final long PAUSE_SECONDS = 5;
     private static final int TTL_SECONDS = 120;
-    private static final int ANSWERS_MILLIS = 1_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 1_000;
     private static final int MAX_PACKET_BYTES = 9_000;
     private static final int MAX_KNOWN = 4_096;
 
     private final SerfAgent agent;
     private final boolean replay;
     private final Name service;
-    private final Address own;
+    private final Address local;
     private final Message answer;
     private final List<NetworkInterface> interfaces;
     private final DatagramChannel listener;
-    private final BlockingQueue<InetSocketAddress> asked = new ArrayBlockingQueue<>(1);
+    private final BlockingQueue<InetSocketAddress> incomingQueries = new ArrayBlockingQueue<>(1);
     private final Set<String> known = new LinkedHashSet<>();
     private final List<Thread> threads = new ArrayList<>();
 
-    private Discovery(
+    private MdnsDiscovery(
             SerfAgent agent,
             AgentConfig config,
-            Address own,
+            Address local,
             List<NetworkInterface> interfaces,
             DatagramChannel listener)
             throws IOException {
         this.agent = agent;
-        this.replay = config.isOn("replay_on_join");
-        this.own = own;
+        this.replay = config.isEnabled("replay_on_join");
+        this.local = local;
         this.interfaces = interfaces;
         this.listener = listener;
-        this.service = service(config.text("discover"));
-        // A name that does not fit DNS is reported at the start, not with the first question.
-        this.answer = answer(config.text("discover"), agent.node().name(), hostName(), own);
+        this.service = service(config.string("discover"));
+        // Built now, so that an invalid DNS name is reported at startup.
+        this.answer = answer(config.string("discover"), agent.node().name(), hostName(), local);
     }
 
     static Name service(String cluster) throws TextParseException {
@@ -94,7 +94,7 @@ final class Discovery implements AutoCloseable {
     }
 
     private static Name name(String name) throws TextParseException {
-        return Name.fromString(new String(name.getBytes(UTF_8), ISO_8859_1)); // its characters are bytes
+        return Name.fromString(new String(name.getBytes(UTF_8), ISO_8859_1)); // dnsjava treats each char as a byte
     }
 
     static Message question(int id, Name service) {
@@ -103,157 +103,158 @@ final class Discovery implements AutoCloseable {
         return question;
     }
 
-    /** Says where a member is. */
-    static Message answer(String cluster, String member, String hostName, Address at) throws IOException {
+    /** Builds the response that advertises a member. */
+    static Message answer(String cluster, String member, String hostName, Address address) throws IOException {
         Name service = service(cluster);
         Name instance = name(member + "." + service);
         Name host = name(hostName + ".");
-        InetAddress ip = InetAddress.getByAddress(at.ip());
+        InetAddress ip = InetAddress.getByAddress(address.ip());
         Message answer = new Message(0);
         answer.getHeader().setFlag(Flags.QR);
         answer.getHeader().setFlag(Flags.AA);
-        for (Record each : List.of(
+        for (Record record : List.of(
                 new PTRRecord(service, DClass.IN, TTL_SECONDS, instance),
-                new SRVRecord(instance, DClass.IN, TTL_SECONDS, 10, 1, at.port(), host),
-                at.ip().length == 4
+                new SRVRecord(instance, DClass.IN, TTL_SECONDS, 10, 1, address.port(), host),
+                address.ip().length == 4
                         ? new ARecord(host, DClass.IN, TTL_SECONDS, ip)
                         : new AAAARecord(host, DClass.IN, TTL_SECONDS, ip),
                 new TXTRecord(instance, DClass.IN, TTL_SECONDS, "Serf '" + cluster + "' cluster")))
-            answer.addRecord(each, Section.ANSWER);
+            answer.addRecord(record, Section.ANSWER);
         return answer;
     }
 
-    /** Starts to answer and to search if the configuration says so, else returns null. */
-    static @Nullable Discovery start(AgentConfig config, SerfAgent agent) throws UserError {
+    /** Starts the responder and the poller, or returns null if discovery is not configured. */
+    static @Nullable MdnsDiscovery start(AgentConfig config, SerfAgent agent) throws UserError {
         if (!config.has("discover")) return null;
-        Address own = agent.node().address().address();
-        String version = own.ip().length == 4 ? "4" : "6";
+        Address local = agent.node().address().address();
+        String version = local.ip().length == 4 ? "4" : "6";
         DatagramChannel listener = null;
         try {
-            if (config.isOn("mdns.disable_ipv" + version))
-                throw new IOException("IPv" + version + " is disabled, but our address is " + own.host());
-            String name = config.has("mdns.interface") ? config.text("mdns.interface") : config.text("interface");
-            NetworkInterface on = name.isEmpty() ? null : NetworkInterface.getByName(name);
-            List<NetworkInterface> interfaces = on == null ? candidates(own) : List.of(on);
+            if (config.isEnabled("mdns.disable_ipv" + version))
+                throw new IOException("IPv" + version + " is disabled, but our address is " + local.host());
+            String name = config.has("mdns.interface") ? config.string("mdns.interface") : config.string("interface");
+            NetworkInterface configured = name.isEmpty() ? null : NetworkInterface.getByName(name);
+            List<NetworkInterface> interfaces = configured == null ? candidates(local) : List.of(configured);
             if (interfaces.isEmpty()) throw new IOException("no network interface can multicast");
-            listener = DatagramChannel.open(family(own));
+            listener = DatagramChannel.open(family(local));
             listener.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             if (listener.supportedOptions().contains(StandardSocketOptions.SO_REUSEPORT))
                 listener.setOption(StandardSocketOptions.SO_REUSEPORT, true);
             listener.bind(new InetSocketAddress(PORT));
-            for (NetworkInterface each : interfaces) listener.join(group(own), each);
+            for (NetworkInterface nic : interfaces) listener.join(group(local), nic);
             if (interfaces.size() == 1)
                 listener.setOption(StandardSocketOptions.IP_MULTICAST_IF, interfaces.getFirst());
-            Discovery discovery = new Discovery(agent, config, own, interfaces, listener);
+            MdnsDiscovery discovery = new MdnsDiscovery(agent, config, local, interfaces, listener);
             discovery.threads.add(
                     Thread.ofPlatform().daemon().name("mdns-answers").start(discovery::answer));
             discovery.threads.add(Thread.ofPlatform().daemon().name("mdns-poll").start(discovery::poll));
             return discovery;
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             closeQuietly(listener);
-            throw new UserError("Error starting mDNS listener: " + failed.getMessage());
+            throw new UserError("Error starting mDNS listener: " + e.getMessage());
         }
     }
 
-    private static List<NetworkInterface> candidates(Address own) throws IOException {
+    private static List<NetworkInterface> candidates(Address local) throws IOException {
         NetworkInterface bound =
-                own.isWildcard() ? null : NetworkInterface.getByInetAddress(InetAddress.getByAddress(own.ip()));
+                local.isWildcard() ? null : NetworkInterface.getByInetAddress(InetAddress.getByAddress(local.ip()));
         if (bound != null) return List.of(bound);
-        List<NetworkInterface> able = new ArrayList<>();
-        for (NetworkInterface each : NetworkInterface.networkInterfaces().toList())
-            if (each.isUp()
-                    && each.supportsMulticast()
-                    && each.inetAddresses().anyMatch(ip -> ip.getAddress().length == own.ip().length)) able.add(each);
-        return able;
+        List<NetworkInterface> usable = new ArrayList<>();
+        for (NetworkInterface nic : NetworkInterface.networkInterfaces().toList())
+            if (nic.isUp()
+                    && nic.supportsMulticast()
+                    && nic.inetAddresses().anyMatch(ip -> ip.getAddress().length == local.ip().length)) usable.add(nic);
+        return usable;
     }
 
-    private static InetAddress group(Address own) throws UnknownHostException {
-        return InetAddress.getByName(own.ip().length == 4 ? GROUP : GROUP6);
+    private static InetAddress group(Address local) throws UnknownHostException {
+        return InetAddress.getByName(local.ip().length == 4 ? GROUP : GROUP6);
     }
 
-    private static ProtocolFamily family(Address own) {
-        return own.ip().length == 4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
+    private static ProtocolFamily family(Address local) {
+        return local.ip().length == 4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
     }
 
     private static String hostName() {
         try {
             return SerfNodeBuilder.hostName().toLowerCase(Locale.ROOT);
-        } catch (IllegalStateException nameless) {
+        } catch (IllegalStateException e) {
             return "localhost";
         }
     }
 
-    /** Answers questions until closed. */
+    /** Responds to queries until closed. */
     private void answer() {
         ByteBuffer packet = ByteBuffer.allocate(MAX_PACKET_BYTES);
         while (listener.isOpen()) {
             try {
                 packet.clear();
                 InetSocketAddress from = (InetSocketAddress) listener.receive(packet);
-                if (!isNear(from.getAddress())) continue;
+                if (!isOnLink(from.getAddress())) continue;
                 byte[] reply = replyTo(packet.flip());
                 if (reply == null) continue;
-                // The asking node has probably just started. Asking back finds it even if our answer is lost.
-                if (!Address.of(from.getAddress().getAddress(), own.port()).equals(own)) asked.offer(from);
-                // A question from another port gets a direct answer. The other members ask for themselves.
-                boolean toAll = from.getPort() == PORT;
-                listener.send(ByteBuffer.wrap(reply), toAll ? new InetSocketAddress(group(own), PORT) : from);
-            } catch (java.nio.channels.ClosedChannelException closed) {
+                // The sender has probably just started. Querying back finds it even if our response is lost.
+                if (!Address.of(from.getAddress().getAddress(), local.port()).equals(local))
+                    incomingQueries.offer(from);
+                // A query from another port gets a unicast response.
+                boolean multicast = from.getPort() == PORT;
+                listener.send(ByteBuffer.wrap(reply), multicast ? new InetSocketAddress(group(local), PORT) : from);
+            } catch (java.nio.channels.ClosedChannelException e) {
                 return;
-            } catch (IOException failed) {
-                agent.log().debug("agent.mdns: " + failed.getMessage());
+            } catch (IOException e) {
+                agent.log().debug("agent.mdns: " + e.getMessage());
             }
         }
     }
 
-    /** The port is open to everybody, but only neighbours may ask (RFC 6762, section 11). */
-    private boolean isNear(InetAddress from) {
+    /** Returns whether the sender is on the local link; other senders are ignored (RFC 6762, section 11). */
+    private boolean isOnLink(InetAddress from) {
         return from.isLoopbackAddress()
                 || from.isLinkLocalAddress()
                 || interfaces.stream()
-                        .flatMap(each -> each.getInterfaceAddresses().stream())
-                        .anyMatch(each -> isWithin(
-                                from.getAddress(), each.getAddress().getAddress(), each.getNetworkPrefixLength()));
+                        .flatMap(nic -> nic.getInterfaceAddresses().stream())
+                        .anyMatch(nic -> isInSubnet(
+                                from.getAddress(), nic.getAddress().getAddress(), nic.getNetworkPrefixLength()));
     }
 
-    /** Whether an address begins with the same bits as another one. */
-    static boolean isWithin(byte[] ip, byte[] other, int bits) {
-        int rest = 8 * ip.length - bits;
+    /** Returns whether two addresses share a prefix of {@code bits} bits. */
+    static boolean isInSubnet(byte[] ip, byte[] other, int bits) {
+        int hostBits = 8 * ip.length - bits;
         return ip.length == other.length
-                && new BigInteger(1, ip).shiftRight(rest).equals(new BigInteger(1, other).shiftRight(rest));
+                && new BigInteger(1, ip).shiftRight(hostBits).equals(new BigInteger(1, other).shiftRight(hostBits));
     }
 
     private byte @Nullable [] replyTo(ByteBuffer packet) {
-        Message asked = read(packet);
-        if (asked == null || asked.getHeader().getFlag(Flags.QR)) return null;
-        for (Record question : asked.getSection(Section.QUESTION))
-            for (Record each : answer.getSection(Section.ANSWER))
-                if (each.getName().equals(question.getName())) {
-                    answer.getHeader().setID(asked.getHeader().getID());
+        Message query = read(packet);
+        if (query == null || query.getHeader().getFlag(Flags.QR)) return null;
+        for (Record question : query.getSection(Section.QUESTION))
+            for (Record record : answer.getSection(Section.ANSWER))
+                if (record.getName().equals(question.getName())) {
+                    answer.getHeader().setID(query.getHeader().getID());
                     return answer.toWire();
                 }
         return null;
     }
 
-    /** Null if the packet is no question or answer. */
+    /** Parses a packet; returns null unless it is a valid query or response. */
     static @Nullable Message read(ByteBuffer packet) {
         try {
-            Message read = new Message(packet.slice());
-            return read.getHeader().getOpcode() == Opcode.QUERY ? read : null;
-        } catch (IOException | RuntimeException hostile) {
+            Message message = new Message(packet.slice());
+            return message.getHeader().getOpcode() == Opcode.QUERY ? message : null;
+        } catch (IOException | RuntimeException e) {
             return null;
         }
     }
 
-    /** Asks at the start, every minute, and when another node asks, with a pause in between. Joins new members. */
+    /** Queries at startup, every minute, and (rate-limited) whenever another node queries; joins any new members. */
     private void poll() {
         try {
             while (listener.isOpen()) {
-                join(ask());
+                join(query());
                 TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
-                asked.poll(POLL_SECONDS - PAUSE_SECONDS, TimeUnit.SECONDS);
+                incomingQueries.poll(POLL_SECONDS - PAUSE_SECONDS, TimeUnit.SECONDS);
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -263,52 +264,52 @@ final class Discovery implements AutoCloseable {
         try {
             int reached = agent.join(found, replay);
             if (reached > 0) agent.log().info("agent.mdns: Joined " + reached + " hosts");
-        } catch (UserError failed) {
-            agent.log().error("agent.mdns: Failed to join: " + failed.why());
-            // The reference never tries these addresses again.
+        } catch (UserError e) {
+            agent.log().error("agent.mdns: Failed to join: " + e.reason());
+            // Allow a retry; Serf never tries these addresses again.
             found.forEach(known::remove);
         }
     }
 
-    /** Asks on every interface. Returns the new addresses that answered, without our own. */
-    private List<String> ask() {
-        List<String> fresh = new ArrayList<>();
-        for (NetworkInterface each : interfaces) {
-            try (DatagramChannel channel = DatagramChannel.open(family(own))) {
-                channel.setOption(StandardSocketOptions.IP_MULTICAST_IF, each);
+    /** Queries on every interface and returns the new addresses that responded, except the local one. */
+    private List<String> query() {
+        List<String> discovered = new ArrayList<>();
+        for (NetworkInterface nic : interfaces) {
+            try (DatagramChannel channel = DatagramChannel.open(family(local))) {
+                channel.setOption(StandardSocketOptions.IP_MULTICAST_IF, nic);
                 channel.bind(new InetSocketAddress(0));
                 int id = ThreadLocalRandom.current().nextInt(1, 1 << 16);
                 ByteBuffer question = ByteBuffer.wrap(question(id, service).toWire());
-                channel.send(question, new InetSocketAddress(group(own), PORT));
-                collect(channel, fresh);
-            } catch (java.nio.channels.ClosedChannelException closed) {
-                return fresh;
-            } catch (IOException failed) {
-                agent.log().error("agent.mdns: Failed to poll for new hosts: " + failed.getMessage());
+                channel.send(question, new InetSocketAddress(group(local), PORT));
+                collect(channel, discovered);
+            } catch (java.nio.channels.ClosedChannelException e) {
+                return discovered;
+            } catch (IOException e) {
+                agent.log().error("agent.mdns: Failed to poll for new hosts: " + e.getMessage());
             }
         }
-        return fresh;
+        return discovered;
     }
 
-    private void collect(DatagramChannel channel, List<String> fresh) throws IOException {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWERS_MILLIS);
+    private void collect(DatagramChannel channel, List<String> discovered) throws IOException {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RESPONSE_TIMEOUT_MILLIS);
         byte[] buffer = new byte[MAX_PACKET_BYTES];
         java.net.DatagramPacket packet = new java.net.DatagramPacket(buffer, buffer.length);
-        for (long left; (left = end - System.nanoTime()) > 0; ) {
-            channel.socket().setSoTimeout((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(left)));
+        for (long remaining; (remaining = end - System.nanoTime()) > 0; ) {
+            channel.socket().setSoTimeout((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(remaining)));
             try {
                 packet.setLength(buffer.length);
                 channel.socket().receive(packet);
-            } catch (SocketTimeoutException quiet) {
+            } catch (SocketTimeoutException e) {
                 return;
             }
             for (String address : addresses(ByteBuffer.wrap(buffer, 0, packet.getLength()), service))
-                if (!address.equals(own.toString()) && known.size() < MAX_KNOWN && known.add(address))
-                    fresh.add(address);
+                if (!address.equals(local.toString()) && known.size() < MAX_KNOWN && known.add(address))
+                    discovered.add(address);
         }
     }
 
-    /** The addresses of a service's instances in one answer, as {@code ip:port}; none if the answer is malformed. */
+    /** Returns the {@code ip:port} of each service instance in a response; empty if it is malformed. */
     static List<String> addresses(ByteBuffer packet, Name service) {
         Message answer = read(packet);
         if (answer == null) return List.of();
@@ -316,19 +317,19 @@ final class Discovery implements AutoCloseable {
         Map<Name, InetAddress> hosts = new HashMap<>();
         List<Record> records = new ArrayList<>(answer.getSection(Section.ANSWER));
         records.addAll(answer.getSection(Section.ADDITIONAL));
-        for (Record each : records)
-            switch (each) {
+        for (Record record : records)
+            switch (record) {
                 case PTRRecord pointer when pointer.getName().equals(service) -> instances.add(pointer.getTarget());
                 case ARecord host -> hosts.put(host.getName(), host.getAddress());
                 case AAAARecord host -> hosts.put(host.getName(), host.getAddress());
                 default -> {}
             }
         List<String> found = new ArrayList<>();
-        for (Record each : records)
-            if (each instanceof SRVRecord at && instances.contains(at.getName()) && at.getPort() != 0) {
-                InetAddress ip = hosts.get(at.getTarget());
+        for (Record record : records)
+            if (record instanceof SRVRecord srv && instances.contains(srv.getName()) && srv.getPort() != 0) {
+                InetAddress ip = hosts.get(srv.getTarget());
                 if (ip != null)
-                    found.add(Address.of(ip.getAddress(), at.getPort()).toString());
+                    found.add(Address.of(ip.getAddress(), srv.getPort()).toString());
             }
         return found;
     }
@@ -337,7 +338,7 @@ final class Discovery implements AutoCloseable {
         try {
             if (channel != null) channel.close();
         } catch (IOException ignored) {
-            // It is no longer needed.
+            // nothing to do if closing fails
         }
     }
 

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The RPC server in this process, with requests in order, out of order, and from attackers. */
-class RpcServerTest {
+/** Tests an in-process RPC server with valid, out-of-order and malicious requests. */
+class RpcServerIT {
     private static final HexFormat HEX = HexFormat.of();
     private static final String SECRET = "secret";
 
@@ -66,37 +66,37 @@ class RpcServerTest {
         timer.shutdownNow();
     }
 
-    private static String at(RpcServer server) {
+    private static String address(RpcServer server) {
         return "127.0.0.1:" + server.port();
     }
 
     private static RpcClient connect(RpcServer server) throws UserError {
-        return RpcClient.connect(at(server), "");
+        return RpcClient.connect(address(server), "");
     }
 
     private void assertServes() throws UserError {
         try (RpcClient client = connect(open)) {
-            RpcBody members = client.ask(new RpcRequest.Members());
+            RpcBody members = client.call(new RpcRequest.Members());
             assertThat(((RpcBody.Members) Objects.requireNonNull(members)).members())
                     .hasSize(1);
         }
     }
 
-    /** Sends these bytes and returns the answer, until the server closes or has sent {@code most} bytes. */
-    private static String exchange(RpcServer server, String hex, int most) throws IOException {
+    /** Sends raw bytes and returns the response, up to EOF or {@code maxBytes}. */
+    private static String exchange(RpcServer server, String hex, int maxBytes) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", server.port())) {
             socket.setSoTimeout(10_000);
             socket.getOutputStream().write(HEX.parseHex(hex));
             InputStream in = socket.getInputStream();
-            return HEX.formatHex(in.readNBytes(most));
+            return HEX.formatHex(in.readNBytes(maxBytes));
         }
     }
 
     @Test
     void anythingBeforeTheHandshakeEndsTheConnection() throws Exception {
         // header{Command: members, Seq: 0}; answered with {Error: Handshake required, Seq: 0}, then closed.
-        String said = exchange(open, "82a7436f6d6d616e64a76d656d62657273a353657100", 1_000);
-        assertThat(said).isEqualTo("82a54572726f72b248616e647368616b65207265717569726564a353657100");
+        String response = exchange(open, "82a7436f6d6d616e64a76d656d62657273a353657100", 1_000);
+        assertThat(response).isEqualTo("82a54572726f72b248616e647368616b65207265717569726564a353657100");
     }
 
     @Test
@@ -111,11 +111,12 @@ class RpcServerTest {
 
     @Test
     void onlyClientsWithTheSecretGetAnswers() throws Exception {
-        assertThatThrownBy(() -> RpcClient.connect(at(locked), "wrong")).hasMessage("Invalid authentication token");
+        assertThatThrownBy(() -> RpcClient.connect(address(locked), "wrong"))
+                .hasMessage("Invalid authentication token");
         try (RpcClient client = connect(locked)) {
-            RpcClient.Reply refused = client.exchange(new RpcRequest.MembersFiltered(Map.of("a", "b"), "", ""));
-            assertThat(refused.error()).isEqualTo("Authentication required");
-            assertThat(refused.body()).isNull();
+            RpcClient.Reply rejected = client.exchange(new RpcRequest.MembersFiltered(Map.of("a", "b"), "", ""));
+            assertThat(rejected.error()).isEqualTo("Authentication required");
+            assertThat(rejected.body()).isNull();
             assertThat(client.exchange(new RpcRequest.Auth(SECRET)).error()).isEmpty();
             assertThat(client.exchange(new RpcRequest.Members()).body()).isInstanceOf(RpcBody.Members.class);
         }
@@ -124,24 +125,25 @@ class RpcServerTest {
     @Test
     void streamsShowEventsAndQueriesThatCanBeAnswered() throws Exception {
         try (RpcClient stream = connect(open);
-                RpcClient asker = connect(open)) {
+                RpcClient sender = connect(open)) {
             assertThatThrownBy(() -> stream.open(new RpcRequest.Stream("nonsense")))
                     .hasMessage("Invalid event filter");
             long seq = stream.open(new RpcRequest.Stream("user:deploy,query"));
-            asker.ask(new RpcRequest.Event("other", null, false));
-            asker.ask(new RpcRequest.Event("deploy", Bytes.utf8("v1"), false));
+            sender.call(new RpcRequest.Event("other", null, false));
+            sender.call(new RpcRequest.Event("deploy", Bytes.utf8("v1"), false));
             RpcBody user = SerfProcess.awaitRecord(stream, body -> true);
             assertThat(user).isEqualTo(new RpcBody.UserEvent(2, "deploy", Bytes.utf8("v1"), false));
-            long query = asker.open(new RpcRequest.Query(null, null, true, 0, 1_500_000_000L, "load", Bytes.utf8("?")));
-            var asked = (RpcBody.QueryEvent) SerfProcess.awaitRecord(stream, body -> true);
-            assertThat(asked.name()).isEqualTo("load");
-            stream.ask(new RpcRequest.Respond(asked.id(), Bytes.utf8("0.5")));
-            assertThatThrownBy(() -> stream.ask(new RpcRequest.Respond(asked.id() + 1, null)))
+            long query =
+                    sender.open(new RpcRequest.Query(null, null, true, 0, 1_500_000_000L, "load", Bytes.utf8("?")));
+            var received = (RpcBody.QueryEvent) SerfProcess.awaitRecord(stream, body -> true);
+            assertThat(received.name()).isEqualTo("load");
+            stream.call(new RpcRequest.Respond(received.id(), Bytes.utf8("0.5")));
+            assertThatThrownBy(() -> stream.call(new RpcRequest.Respond(received.id() + 1, null)))
                     .hasMessage("No pending queries matching ID");
-            assertThatThrownBy(() -> stream.ask(new RpcRequest.Respond(asked.id(), null)))
+            assertThatThrownBy(() -> stream.call(new RpcRequest.Respond(received.id(), null)))
                     .hasMessageContaining("response already sent");
             List<RpcBody> records = new CopyOnWriteArrayList<>();
-            SerfProcess.awaitRecord(asker, body -> {
+            SerfProcess.awaitRecord(sender, body -> {
                 records.add(body);
                 return body instanceof RpcBody.QueryRecord record
                         && record.type().equals("done");
@@ -152,8 +154,8 @@ class RpcServerTest {
                             new RpcBody.QueryRecord("response", "solo", Bytes.utf8("0.5")),
                             new RpcBody.QueryRecord("done", "", null));
             assertThat(query).isPositive();
-            stream.ask(new RpcRequest.Stop(seq));
-            asker.ask(new RpcRequest.Event("deploy", null, false));
+            stream.call(new RpcRequest.Stop(seq));
+            sender.call(new RpcRequest.Event("deploy", null, false));
             // The next message is the answer to the next request, with no record before it.
             stream.send(new RpcRequest.Stats());
             assertThat(stream.next().body()).isInstanceOf(RpcBody.Stats.class);
@@ -179,15 +181,15 @@ class RpcServerTest {
 
     @Test
     void aClientThatDoesNotReadLosesRecordsAndDelaysNoOther() throws Exception {
-        try (RpcClient deaf = connect(open);
+        try (RpcClient stalled = connect(open);
                 RpcClient client = connect(open)) {
-            deaf.open(new RpcRequest.Stream("user"));
+            stalled.open(new RpcRequest.Stream("user"));
             // More than the socket buffers and the stream's own buffer can hold.
             Bytes payload = Bytes.of(new byte[450]);
             String dropped = "[WARN] agent.ipc: Dropping event to ipc.client";
             boolean[] seen = new boolean[1];
             agent.log().addMonitor((level, line) -> seen[0] |= line.contains(dropped));
-            for (int i = 0; i < 60_000 && !seen[0]; i++) client.ask(new RpcRequest.Event("abc", payload, false));
+            for (int i = 0; i < 60_000 && !seen[0]; i++) client.call(new RpcRequest.Event("abc", payload, false));
             assertThat(seen[0]).isTrue();
             assertServes();
         }
@@ -197,12 +199,12 @@ class RpcServerTest {
     @ValueSource(longs = {1, 2, 3})
     void hostileBytesEndTheirOwnConnectionOnly(long seed) throws Exception {
         var random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
-        String shake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
+        String handshake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
         for (int round = 0; round < 200; round++) {
             byte[] noise = new byte[1 + random.nextInt(400)];
             random.nextBytes(noise);
             try (Socket socket = new Socket("127.0.0.1", open.port())) {
-                if (random.nextBoolean()) socket.getOutputStream().write(HEX.parseHex(shake));
+                if (random.nextBoolean()) socket.getOutputStream().write(HEX.parseHex(handshake));
                 socket.getOutputStream().write(noise);
             } catch (IOException closedByServer) {
                 // as expected
@@ -212,7 +214,7 @@ class RpcServerTest {
     }
 
     @Test
-    void aNameIsNoLineOfTheLogAndSteersNoTerminal() {
+    void eventNamesCannotInjectLogLinesOrEscapes() {
         List<String> lines = new CopyOnWriteArrayList<>();
         agent.log().addMonitor((level, line) -> lines.add(line));
         SerfEvent event = new SerfEvent.UserEventReceived(1, "x\n[INFO] forged\u001b[2J", null, false);
@@ -221,30 +223,30 @@ class RpcServerTest {
     }
 
     @Test
-    void aStrangerHoldsNeitherAConnectionNorMemory() throws Exception {
-        String shake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
-        String shaken = "82a54572726f72a0a353657101";
+    void unauthenticatedClientsAreLimitedInTimeAndSize() throws Exception {
+        String handshake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
+        String handshakeResponse = "82a54572726f72a0a353657101";
         String event = "82a7436f6d6d616e64a56576656e74a353657102";
         String announces64KiB = "81a75061796c6f6164c600010000";
-        assertThat(exchange(locked, shake + event + announces64KiB, 1_000)).isEqualTo(shaken);
+        assertThat(exchange(locked, handshake + event + announces64KiB, 1_000)).isEqualTo(handshakeResponse);
         try (Socket socket = new Socket("127.0.0.1", locked.port())) {
             socket.setSoTimeout(10_000);
-            socket.getOutputStream().write(HEX.parseHex(shake));
-            assertThat(HEX.formatHex(socket.getInputStream().readNBytes(shaken.length() / 2)))
-                    .isEqualTo(shaken);
-            for (Runnable due : timer.getQueue().toArray(Runnable[]::new)) due.run(); // its time is over
+            socket.getOutputStream().write(HEX.parseHex(handshake));
+            assertThat(HEX.formatHex(socket.getInputStream().readNBytes(handshakeResponse.length() / 2)))
+                    .isEqualTo(handshakeResponse);
+            for (Runnable due : timer.getQueue().toArray(Runnable[]::new)) due.run(); // fire the authentication timeout
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     @Test
-    void announcedSizesAreNotTrusted() throws Exception {
-        String shake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
+    void declaredSizesAreNotTrusted() throws Exception {
+        String handshake = "82a7436f6d6d616e64a968616e647368616b65a35365710181a756657273696f6e01";
         String event = "82a7436f6d6d616e64a56576656e74a353657102";
         // A payload of 4 GiB, a map of 2^32-1 pairs, a list inside a list inside …
         for (String bomb : List.of("81a75061796c6f6164c6ffffffff", "dfffffffff", "81a1" + "78" + "91".repeat(5_000))) {
-            String said = exchange(open, shake + event + bomb, 10_000);
-            assertThat(said).isEqualTo("82a54572726f72a0a353657101");
+            String response = exchange(open, handshake + event + bomb, 10_000);
+            assertThat(response).isEqualTo("82a54572726f72a0a353657101");
         }
         assertServes();
     }
