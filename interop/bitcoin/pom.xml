@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-bitcoin</artifactId>
   <name>Grapevine Bitcoin interop</name>
-  <description>Bitcoin's peer-to-peer protocol, spoken natively.</description>
+  <description>A relay node for Bitcoin's peer-to-peer protocol: wire format, state machine and BitcoinNode.</description>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-cassandra</artifactId>
   <name>Grapevine Cassandra interop</name>
-  <description>Cassandra's gossip, spoken natively.</description>
+  <description>A read-only observer of Cassandra's gossip: wire format, state machine and CassandraObserver.</description>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

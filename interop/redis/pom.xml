@@ -4,7 +4,7 @@
   <parent><groupId>dev.grapevine</groupId><artifactId>grapevine-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>grapevine-redis</artifactId>
   <name>Grapevine Redis interop</name>
-  <description>The bus of Redis Cluster, spoken natively.</description>
+  <description>An implementation of the Redis Cluster bus: wire format, state machine and RedisNode.</description>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>

@@ -1,4 +1,4 @@
-/** Cassandra's gossip, spoken natively: wire and machines, no sockets. */
+/** Cassandra's gossip protocol: wire format, state machine, and {@code CassandraObserver} on real sockets. */
 module dev.grapevine.cassandra {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;

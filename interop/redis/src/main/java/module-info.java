@@ -1,4 +1,4 @@
-/** The bus of Redis Cluster, spoken natively. */
+/** The Redis Cluster bus: wire format, state machine, and {@code RedisNode} on real sockets. */
 module dev.grapevine.redis {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;

@@ -6,9 +6,9 @@ import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Evidence;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.Picture;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.TokenRing;
-import dev.grapevine.cassandra.Trouble;
+import dev.grapevine.cassandra.ConnectFailure;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.cli.inspect.ClusterView.Seen;
 import dev.grapevine.core.Address;
@@ -58,17 +58,17 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
     @Override
     public ClusterView look() throws IOException, InterruptedException {
         long began = System.nanoTime();
-        Picture picture = observer.look();
+        ClusterSnapshot picture = observer.snapshot();
         while (true) {
             if (picture.endpoints().isEmpty())
-                for (Picture.View each : picture.views()) {
-                    Trouble trouble = each.trouble();
+                for (ClusterSnapshot.View each : picture.views()) {
+                    ConnectFailure trouble = each.failure();
                     if (trouble != null) throw new IOException(diagnosis(trouble));
                 }
-            if (picture.settled() || firstLookMillis != Long.MAX_VALUE || System.nanoTime() - began > PATIENCE_NANOS)
+            if (picture.complete() || firstLookMillis != Long.MAX_VALUE || System.nanoTime() - began > PATIENCE_NANOS)
                 break;
             Thread.sleep(20);
-            picture = observer.look();
+            picture = observer.snapshot();
         }
         if (picture.endpoints().isEmpty()) throw new IOException(contact + " does not answer");
         firstLookMillis = Math.min(firstLookMillis, System.currentTimeMillis());
@@ -77,14 +77,14 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         }
     }
 
-    private String diagnosis(Trouble trouble) {
-        if (!observer.tlsRefusal().isEmpty()) return contact + ": TLS fails: " + observer.tlsRefusal();
-        String why = contact + ": " + trouble.sentence();
+    private String diagnosis(ConnectFailure trouble) {
+        if (!observer.lastTlsError().isEmpty()) return contact + ": TLS fails: " + observer.lastTlsError();
+        String why = contact + ": " + trouble.message();
         return switch (trouble) {
-            case MUTE ->
+            case NO_ECHO ->
                 why + ". The observer's address is " + observer.address() + "; --bind and --advertise name another";
-            case HUNG_UP, ENCRYPTED -> why + ". See --tls";
-            case OTHER_CLUSTER -> why + ". See --cluster and --partitioner";
+            case HANDSHAKE_FAILED, TLS_REQUIRED -> why + ". See --tls";
+            case CLUSTER_MISMATCH -> why + ". See --cluster and --partitioner";
             default -> why;
         };
     }
@@ -113,7 +113,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         String kind;
         String sentence;
         switch (event) {
-            case CassandraEvent.Seen seen -> {
+            case CassandraEvent.Discovered seen -> {
                 kind = "joined";
                 sentence = "the cluster has a new node";
             }
@@ -133,11 +133,11 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
                 kind = "updated";
                 sentence = name + (before.isEmpty() ? " is " : " was " + before + ", now ") + after;
             }
-            case CassandraEvent.Forgotten forgotten -> {
+            case CassandraEvent.Removed forgotten -> {
                 kind = "forgotten";
                 sentence = "the cluster has forgotten it";
             }
-            case CassandraEvent.Returned returned -> {
+            case CassandraEvent.Reappeared returned -> {
                 kind = "returned";
                 sentence = "the cluster had forgotten it, and it is back though nobody has started it";
             }
@@ -148,21 +148,21 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
                 kind,
                 event.endpoint().toString(),
                 sentence,
-                List.of(evidence.fact()));
+                List.of(evidence.reason()));
     }
 
-    static ClusterView view(String asked, Picture picture, List<Happened> events) {
+    static ClusterView view(String asked, ClusterSnapshot picture, List<Happened> events) {
         List<Seen> members = new ArrayList<>();
         for (Endpoint each : picture.endpoints())
             members.add(new Seen(each.address().toString(), each.address().toString(), status(each), tags(each)));
         List<View> views = new ArrayList<>();
-        for (Picture.View each : picture.views()) {
-            Trouble trouble = each.trouble();
+        for (ClusterSnapshot.View each : picture.views()) {
+            ConnectFailure trouble = each.failure();
             String node = each.node().toString();
             views.add(
                     trouble == null
                             ? View.of(node, doubts(each, picture.endpoints()))
-                            : View.silent(node, trouble.sentence()));
+                            : View.silent(node, trouble.message()));
         }
         return new ClusterView("Cassandra", asked, members, views, remarks(picture), events);
     }
@@ -189,7 +189,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         return tags;
     }
 
-    private static Map<String, String> doubts(Picture.View view, List<Endpoint> endpoints) {
+    private static Map<String, String> doubts(ClusterSnapshot.View view, List<Endpoint> endpoints) {
         Map<String, String> doubts = new TreeMap<>();
         for (Endpoint each : endpoints) {
             String theirs = view.statuses().getOrDefault(each.address(), each.status());
@@ -202,7 +202,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
     }
 
     /** What an operator should look at. */
-    private static List<String> remarks(Picture picture) {
+    private static List<String> remarks(ClusterSnapshot picture) {
         List<String> remarks = new ArrayList<>();
         List<Endpoint> up = picture.endpoints().stream()
                 .filter(each -> each.isInRing() && each.liveness() == Liveness.UP)
@@ -219,9 +219,9 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
                         each.phi()));
         Map<String, Integer> disputes = new TreeMap<>();
         // A node that is down may have been replaced by the other one.
-        for (Set<Address> each : new TokenRing(up).disputed().values()) disputes.merge(names(each), 1, Integer::sum);
+        for (Set<Address> each : new TokenRing(up).tokenCollisions().values()) disputes.merge(names(each), 1, Integer::sum);
         disputes.forEach((nodes, count) -> remarks.add(nodes + " claim the same tokens: " + count + "."));
-        for (Picture.View view : picture.views())
+        for (ClusterSnapshot.View view : picture.views())
             view.statuses()
                     .forEach((node, status) ->
                             remarks.add(view.node() + " has another status for " + node + ": " + status + "."));
@@ -240,15 +240,15 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         remarks.add(sentence + ": " + String.join("; ", parts) + ".");
     }
 
-    private static void clocks(List<String> remarks, List<Picture.View> views) {
-        List<Picture.View> answers = views.stream()
-                .filter(each -> each.trouble() == null)
-                .sorted(java.util.Comparator.comparingLong(Picture.View::clockMillis))
+    private static void clocks(List<String> remarks, List<ClusterSnapshot.View> views) {
+        List<ClusterSnapshot.View> answers = views.stream()
+                .filter(each -> each.failure() == null)
+                .sorted(java.util.Comparator.comparingLong(ClusterSnapshot.View::clockSkewMillis))
                 .toList();
         if (answers.size() < 2) return;
-        long middle = answers.get(answers.size() / 2).clockMillis();
-        for (Picture.View each : answers) {
-            long ahead = each.clockMillis() - middle;
+        long middle = answers.get(answers.size() / 2).clockSkewMillis();
+        for (ClusterSnapshot.View each : answers) {
+            long ahead = each.clockSkewMillis() - middle;
             if (Math.abs(ahead) > MOST_SKEW_MILLIS)
                 remarks.add("The clock of " + each.node() + " is " + Math.abs(ahead) + " ms "
                         + (ahead > 0 ? "ahead of" : "behind") + " the others'. Of two writes, Cassandra keeps the one"

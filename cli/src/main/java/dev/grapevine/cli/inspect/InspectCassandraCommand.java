@@ -80,7 +80,7 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Address contact = address(looks.first(output, at, PORT));
-        Address here = bind == null ? CassandraObserver.towards(contact) : address(output.address(bind, 0));
+        Address here = bind == null ? CassandraObserver.localAddressFor(contact) : address(output.address(bind, 0));
         Address seen = advertise == null ? here : address(output.address(advertise, here.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
         try (CassandraTap tap = new CassandraTap(contact, listener -> {

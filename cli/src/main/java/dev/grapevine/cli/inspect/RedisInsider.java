@@ -75,7 +75,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
         // Nodes with IPv6 cannot reach a socket for IPv4 alone.
         Address bind = own.isWildcard() && first.getHost().startsWith("[") ? new Address(0, 0, own.port(), true) : own;
         RedisNodeBuilder builder =
-                RedisNode.builder().bind(bind).timeout(clients.timeout(first)).listener(this::onEvent);
+                RedisNode.builder().bind(bind).nodeTimeout(clients.timeout(first)).listener(this::onEvent);
         try {
             if (clients.isBusEncrypted(first)) builder.tls(SSLContext.getDefault());
         } catch (NoSuchAlgorithmException unusable) {
@@ -93,18 +93,18 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
         for (int i = 0;
                 i < MOST_LOOKS
                         && (node.members().size() <= nodes.size()
-                                || !node.remarks().isEmpty());
+                                || !node.warnings().isEmpty());
                 i++) Thread.sleep(SETTLING_MILLIS);
     }
 
     private void onEvent(RedisEvent event) {
-        if (!(event instanceof RedisEvent.Happened happened)) return;
+        if (!(event instanceof RedisEvent.ClusterEvent happened)) return;
         synchronized (events) {
             events.add(new Happened(
                     Instant.ofEpochMilli(happened.epochMillis()).toString(),
-                    happened.kind().word(),
+                    happened.kind().label(),
                     happened.node(),
-                    happened.sentence(),
+                    happened.message(),
                     happened.evidence()));
             if (events.size() > MOST_EVENTS) events.remove();
         }
@@ -136,7 +136,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
                     tags(each, each.name().equals(self))));
         }
         for (RedisMember each : members) {
-            each.doubts()
+            each.failureReports()
                     .forEach((by, status) -> doubts.computeIfPresent(by, (name, all) -> {
                         all.put(each.name(), status);
                         return all;
@@ -148,7 +148,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
         List<View> views = new ArrayList<>();
         doubts.forEach((name, all) -> views.add(View.of(name, all)));
         synchronized (events) {
-            return new ClusterView("Redis", first.toString(), seen, views, node.remarks(), List.copyOf(events));
+            return new ClusterView("Redis", first.toString(), seen, views, node.warnings(), List.copyOf(events));
         }
     }
 

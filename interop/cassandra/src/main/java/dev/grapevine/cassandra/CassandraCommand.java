@@ -2,14 +2,11 @@ package dev.grapevine.cassandra;
 
 import dev.grapevine.core.Command;
 
-/** A command to a {@link ObserverMachine}. */
+/** A command for an {@link ObserverMachine}. */
 public sealed interface CassandraCommand extends Command {
-    /** Answered with the {@link Picture}. */
-    record Look() implements CassandraCommand {}
+    /** Returns the current {@link ClusterSnapshot}. */
+    record GetSnapshot() implements CassandraCommand {}
 
-    /**
-     * Ends all requests. Answered with {@code true} once no node still has an answer to deliver, after two seconds at
-     * the latest.
-     */
+    /** Stops sending requests. Returns {@code true} once no response is outstanding, or after two seconds. */
     record Leave() implements CassandraCommand {}
 }

@@ -3,36 +3,36 @@ package dev.grapevine.cassandra;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 
-/** An event that an observer reports, with the way it knows. */
+/** An event published by an observer, with its evidence. */
 public sealed interface CassandraEvent extends Event {
     Address endpoint();
 
     Evidence evidence();
 
-    /** The observer has learned of a node. */
-    record Seen(Address endpoint, Evidence evidence) implements CassandraEvent {}
+    /** The observer discovered a node. */
+    record Discovered(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
     /** The node is up. */
     record Up(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
-    /** The node is down, was stopped, or has left. */
+    /** The node is down, was shut down, or has left. */
     record Down(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
-    /** The node was started anew. */
+    /** The node restarted with a higher generation. */
     record Restarted(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
     /**
-     * The node has published another value.
+     * An application state of the node changed.
      *
-     * @param name of the {@link dev.grapevine.cassandra.wire.ApplicationState}
-     * @param before empty if there was none
+     * @param name the name of the {@link dev.grapevine.cassandra.wire.ApplicationState}
+     * @param before the previous value; empty if there was none
      */
     record Changed(Address endpoint, String name, String before, String after, Evidence evidence)
             implements CassandraEvent {}
 
-    /** The cluster has forgotten the node. */
-    record Forgotten(Address endpoint, Evidence evidence) implements CassandraEvent {}
+    /** The cluster has removed the node from gossip. */
+    record Removed(Address endpoint, Evidence evidence) implements CassandraEvent {}
 
-    /** A node that the cluster had forgotten is back without having been started anew: some node still knew it. */
-    record Returned(Address endpoint, Evidence evidence) implements CassandraEvent {}
+    /** A removed node reappeared with its old generation, because some node still had it (a ghost node). */
+    record Reappeared(Address endpoint, Evidence evidence) implements CassandraEvent {}
 }

@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A node as the cluster's gossip describes it. Texts are empty if the node has not published them.
+ * A node as described by the cluster's gossip. String accessors return "" for states that it has not published.
  *
  * @param address its identity in the cluster, with the storage port
- * @param state all that it has published
- * @param evidence for the liveness
- * @param phi how unusual the present silence of the node is: the node counts as down when phi reaches the threshold
+ * @param state all of its published state
+ * @param evidence the evidence for {@code liveness}
+ * @param phi its suspicion level; the node is down once phi exceeds the threshold
  */
 public record Endpoint(Address address, EndpointState state, Liveness liveness, Evidence evidence, double phi) {
-    private static final Set<String> DEAD = Set.of("removing", "removed", "LEFT", "hibernate");
-    private static final Set<String> IN_RING = Set.of("NORMAL", "LEAVING", "MOVING", "shutdown");
+    private static final Set<String> DEAD_STATES = Set.of("removing", "removed", "LEFT", "hibernate");
+    private static final Set<String> RING_STATES = Set.of("NORMAL", "LEAVING", "MOVING", "shutdown");
 
-    /** The first word of STATUS, such as {@code NORMAL}, {@code BOOT} or {@code shutdown}. */
+    /** Returns the first field of STATUS, such as {@code NORMAL}, {@code BOOT} or {@code shutdown}. */
     public String status() {
         return status(state);
     }
@@ -28,24 +28,24 @@ public record Endpoint(Address address, EndpointState state, Liveness liveness, 
         return state.status().split(",", 2)[0];
     }
 
-    /** Whether the node has left for good. Nobody gossips with such a node. */
+    /** Returns whether the status is one of Cassandra's dead states, which are excluded from gossip. */
     static boolean isDead(EndpointState state) {
-        return DEAD.contains(status(state));
+        return DEAD_STATES.contains(status(state));
     }
 
-    static boolean isStopped(EndpointState state) {
+    static boolean isShutdown(EndpointState state) {
         return status(state).equals("shutdown");
     }
 
-    /** Whether the node has left the cluster for good, or is about to. */
+    /** Returns whether the node has left the cluster permanently or is being removed. */
     public boolean hasLeft() {
         return isDead(state);
     }
 
-    /** Whether the node owns a part of the ring, also while it is down. */
+    /** Returns whether the node owns token ranges, even if it is down. */
     public boolean isInRing() {
-        // A node on record has no status until somebody has heard of it.
-        return (IN_RING.contains(status()) || state.generation() == 0) && !tokens().isEmpty();
+        // A saved endpoint (generation 0) has no status until it is heard from.
+        return (RING_STATES.contains(status()) || state.generation() == 0) && !tokens().isEmpty();
     }
 
     public String hostId() {
@@ -60,37 +60,37 @@ public record Endpoint(Address address, EndpointState state, Liveness liveness, 
         return state.value(ApplicationState.RACK);
     }
 
-    /** The version of Cassandra. */
+    /** Returns the Cassandra release version. */
     public String release() {
         return state.value(ApplicationState.RELEASE_VERSION);
     }
 
-    /** The version of the schema. All nodes of the ring should have the same. */
+    /** Returns the schema version, which should be the same on all nodes. */
     public String schema() {
         return state.value(ApplicationState.SCHEMA);
     }
 
-    /** Bytes of data on the node; negative if unknown. */
+    /** Returns the size of the node's data; negative if unknown. */
     public double loadBytes() {
         try {
             return Double.parseDouble(state.value(ApplicationState.LOAD));
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException e) {
             return -1;
         }
     }
 
-    /** Where the node takes clients. */
+    /** Returns the address for CQL clients. */
     public String nativeAddress() {
         String address = state.value(ApplicationState.NATIVE_ADDRESS_AND_PORT);
         return address.isEmpty() ? state.value(ApplicationState.RPC_ADDRESS) : address;
     }
 
-    /** Whether the node takes clients now. */
+    /** Returns whether the node currently accepts clients. */
     public boolean isRpcReady() {
         return state.value(ApplicationState.RPC_READY).equals("true");
     }
 
-    /** The node's places on the ring, in its own order. */
+    /** Returns the node's tokens in the order it published them. */
     public List<BigInteger> tokens() {
         return Partitioner.tokens(state.value(ApplicationState.TOKENS));
     }

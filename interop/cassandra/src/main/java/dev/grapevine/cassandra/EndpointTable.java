@@ -15,25 +15,28 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The newest state of every node, and whether it is up. */
+/** The latest state and liveness of every endpoint. */
 final class EndpointTable {
-    private static final int MOST = Gossip.MOST_ENDPOINTS;
-    private static final long MOST_TEXT = 64 << 20; // characters; a node with 256 tokens has 6,000
-    private static final int MOST_FORGOTTEN = 1_000;
+    private static final int MAX_ENDPOINTS = Gossip.MAX_ENDPOINTS;
+    private static final long MAX_TOTAL_CHARS = 64 << 20; // characters; a node with 256 tokens has 6,000
+    private static final int MAX_REMOVED = 1_000;
     private static final long YEAR_SECONDS = 365 * 24 * 3_600L;
-    private static final long STILL_NANOS = 10_000_000_000L;
+    private static final long HEARTBEAT_TIMEOUT_NANOS = 10_000_000_000L;
 
     private final double phiThreshold;
     private final boolean trustsHeartbeats;
     private final Consumer<CassandraEvent> events;
-    private final Map<Address, Known> all = new TreeMap<>();
-    private final Map<Address, Integer> forgotten = new LinkedHashMap<>(); // their last generations
-    private long text; // characters of all values
+    private final Map<Address, EndpointEntry> entries = new TreeMap<>();
+    private final Map<Address, Integer> removedGenerations = new LinkedHashMap<>(); // last generation of each
+    private long totalChars; // total length of all values
     private long nowNanos;
     private long epochMillis;
 
     /**
-     * @param trustsHeartbeats whether a node is up as soon as its heartbeat moves. Cassandra's nodes also want an answer
+     * Creates an empty table.
+     *
+     * @param trustsHeartbeats whether an advancing heartbeat is enough to mark a node up; Cassandra also requires an
+     *     echo
      */
     EndpointTable(double phiThreshold, boolean trustsHeartbeats, Consumer<CassandraEvent> events) {
         this.phiThreshold = phiThreshold;
@@ -46,171 +49,171 @@ final class EndpointTable {
         this.epochMillis = epochMillis;
     }
 
-    Collection<Known> all() {
-        return all.values();
+    Collection<EndpointEntry> all() {
+        return entries.values();
     }
 
     @Nullable
-    Known get(Address endpoint) {
-        return all.get(endpoint);
+    EndpointEntry get(Address endpoint) {
+        return entries.get(endpoint);
     }
 
-    private Evidence evidence(Address from, String fact) {
-        return new Evidence(from, epochMillis, fact);
+    private Evidence evidence(Address from, String reason) {
+        return new Evidence(from, epochMillis, reason);
     }
 
-    /** Takes over what is newer in {@code states}. Returns how many were refused as impossible. */
+    /** Merges the newer parts of {@code states}. Returns the number rejected as implausible or over a limit. */
     int apply(Map<Address, EndpointState> states, Address from) {
-        int refused = 0;
-        for (Map.Entry<Address, EndpointState> each : states.entrySet()) {
-            Known known = all.get(each.getKey());
-            if (each.getValue().generation() > epochMillis / 1_000 + YEAR_SECONDS
-                    || text + each.getValue().length() > MOST_TEXT) refused++;
-            else if (known != null) update(known, each.getValue(), from);
-            else if (all.size() < MOST) add(each.getKey(), each.getValue(), from);
-            else refused++;
+        int rejected = 0;
+        for (Map.Entry<Address, EndpointState> entry : states.entrySet()) {
+            EndpointEntry endpointEntry = entries.get(entry.getKey());
+            if (entry.getValue().generation() > epochMillis / 1_000 + YEAR_SECONDS
+                    || totalChars + entry.getValue().length() > MAX_TOTAL_CHARS) rejected++;
+            else if (endpointEntry != null) update(endpointEntry, entry.getValue(), from);
+            else if (entries.size() < MAX_ENDPOINTS) add(entry.getKey(), entry.getValue(), from);
+            else rejected++;
         }
-        return refused;
+        return rejected;
     }
 
     private void add(Address address, EndpointState state, Address from) {
-        Known known = new Known(address, state, evidence(from, "it is in the answer of " + from), nowNanos);
-        all.put(address, known);
-        text += state.length();
-        Integer earlier = forgotten.remove(address);
-        if (earlier != null && earlier == state.generation())
-            events.accept(new CassandraEvent.Returned(
-                    address, evidence(from, from + " still knew it, with the generation of before")));
-        else events.accept(new CassandraEvent.Seen(address, known.evidence));
-        if (state.generation() != 0) known.arrivals.report(nowNanos);
-        followStatus(known, from);
+        EndpointEntry endpointEntry = new EndpointEntry(address, state, evidence(from, "listed in the response from " + from), nowNanos);
+        entries.put(address, endpointEntry);
+        totalChars += state.length();
+        Integer removedGeneration = removedGenerations.remove(address);
+        if (removedGeneration != null && removedGeneration == state.generation())
+            events.accept(new CassandraEvent.Reappeared(
+                    address, evidence(from, from + " still lists it, with the old generation")));
+        else events.accept(new CassandraEvent.Discovered(address, endpointEntry.evidence));
+        if (state.generation() != 0) endpointEntry.detector.report(nowNanos);
+        applyStatus(endpointEntry, from);
     }
 
     @SuppressWarnings("ReferenceEquality") // merge returns the same object if nothing is newer
-    private void update(Known known, EndpointState news, Address from) {
-        EndpointState before = known.state;
-        EndpointState after = before.merge(news);
+    private void update(EndpointEntry endpointEntry, EndpointState received, Address from) {
+        EndpointState before = endpointEntry.state;
+        EndpointState after = before.merge(received);
         if (after == before) return;
-        known.state = after;
-        text += after.length() - before.length();
+        endpointEntry.state = after;
+        totalChars += after.length() - before.length();
         boolean restarted = after.generation() > before.generation();
         if (restarted && before.generation() != 0) {
-            if (known.liveness != Liveness.UP) known.arrivals = new PhiAccrual();
-            // Nodes that remove another one raise its generation, so that everybody believes them.
+            if (endpointEntry.liveness != Liveness.UP) endpointEntry.detector = new PhiAccrual();
+            // Removing a node also bumps its generation, so that the removal wins; that is not a restart.
             if (!Endpoint.isDead(after))
                 events.accept(new CassandraEvent.Restarted(
-                        known.address,
+                        endpointEntry.address,
                         evidence(
                                 from,
                                 "its generation rose from " + before.generation() + " to " + after.generation())));
         }
-        boolean heard = restarted || news.heartbeat() > before.maxVersion();
-        if (heard) {
-            known.arrivals.report(nowNanos);
-            known.movedNanos = nowNanos;
+        boolean heartbeatAdvanced = restarted || received.heartbeat() > before.maxVersion();
+        if (heartbeatAdvanced) {
+            endpointEntry.detector.report(nowNanos);
+            endpointEntry.lastHeartbeatNanos = nowNanos;
         }
-        publishChanges(known.address, before, after, from);
-        followStatus(known, from);
-        if (heard && !restarted) {
-            known.hasMoved = true;
+        publishChanges(endpointEntry.address, before, after, from);
+        applyStatus(endpointEntry, from);
+        if (heartbeatAdvanced && !restarted) {
+            endpointEntry.heartbeatAdvanced = true;
             if (trustsHeartbeats)
-                up(known, from, "its heartbeat moved from " + before.heartbeat() + " to " + after.heartbeat());
+                markUp(endpointEntry, from, "its heartbeat advanced from " + before.heartbeat() + " to " + after.heartbeat());
         }
     }
 
     private void publishChanges(Address address, EndpointState before, EndpointState after, Address from) {
-        for (Map.Entry<Integer, VersionedValue> each : after.values().entrySet()) {
-            int number = each.getKey();
-            if (isTwin(number, after)) continue;
+        for (Map.Entry<Integer, VersionedValue> entry : after.values().entrySet()) {
+            int number = entry.getKey();
+            if (isLegacyDuplicate(number, after)) continue;
             VersionedValue old = before.values().get(number);
-            String earlier = old == null ? "" : old.value();
-            String later = each.getValue().value();
+            String oldValue = old == null ? "" : old.value();
+            String newValue = entry.getValue().value();
             if (number == ApplicationState.TOKENS.ordinal()) {
-                List<?> tokens = Partitioner.tokens(later);
-                List<?> previous = Partitioner.tokens(earlier);
-                if (new HashSet<>(tokens).equals(new HashSet<>(previous))) continue; // their order has no meaning
-                later = tokens.size() + " tokens";
-                earlier = previous.isEmpty() ? "" : previous.size() + " tokens";
-            } else if (earlier.equals(later)) continue;
+                List<?> tokens = Partitioner.tokens(newValue);
+                List<?> previous = Partitioner.tokens(oldValue);
+                if (new HashSet<>(tokens).equals(new HashSet<>(previous))) continue; // token order is not significant
+                newValue = tokens.size() + " tokens";
+                oldValue = previous.isEmpty() ? "" : previous.size() + " tokens";
+            } else if (oldValue.equals(newValue)) continue;
             String name = number == ApplicationState.STATUS_WITH_PORT.ordinal()
                     ? ApplicationState.STATUS.name()
                     : ApplicationState.name(number);
             events.accept(new CassandraEvent.Changed(
                     address,
                     name,
-                    earlier,
-                    later,
+                    oldValue,
+                    newValue,
                     evidence(
-                            from, from + " has it as version " + each.getValue().version())));
+                            from, from + " has it as version " + entry.getValue().version())));
         }
     }
 
-    /** Whether the value only repeats another one without its port. */
-    private static boolean isTwin(int number, EndpointState state) {
+    /** Returns whether the state is the legacy duplicate of a state that includes the port. */
+    private static boolean isLegacyDuplicate(int number, EndpointState state) {
         return number == ApplicationState.STATUS.ordinal()
                         && state.values().containsKey(ApplicationState.STATUS_WITH_PORT.ordinal())
                 || number == ApplicationState.RPC_ADDRESS.ordinal()
                 || number == ApplicationState.INTERNAL_IP.ordinal();
     }
 
-    private void followStatus(Known known, Address from) {
-        if (known.mayBeUp()) return;
-        down(
-                known,
+    private void applyStatus(EndpointEntry endpointEntry, Address from) {
+        if (endpointEntry.mayBeUp()) return;
+        markDown(
+                endpointEntry,
                 from,
-                known.state.generation() == 0
-                        ? "nodes have it on record, and none has heard of it since they started"
-                        : "its status is " + Endpoint.status(known.state));
+                endpointEntry.state.generation() == 0
+                        ? "it is only a saved endpoint: no node has heard from it since starting"
+                        : "its status is " + Endpoint.status(endpointEntry.state));
     }
 
-    /** The node itself has answered. */
-    void answered(Address endpoint) {
-        Known known = all.get(endpoint);
-        if (known == null) return;
-        known.arrivals.touch(nowNanos);
-        up(known, endpoint, "it answered");
+    /** Records a direct response from the node. */
+    void onResponse(Address endpoint) {
+        EndpointEntry endpointEntry = entries.get(endpoint);
+        if (endpointEntry == null) return;
+        endpointEntry.detector.touch(nowNanos);
+        markUp(endpointEntry, endpoint, "it responded");
     }
 
-    private void up(Known known, Address from, String fact) {
-        if (known.liveness == Liveness.UP || !known.mayBeUp()) return;
-        known.liveness = Liveness.UP;
-        known.evidence = evidence(from, fact);
-        events.accept(new CassandraEvent.Up(known.address, known.evidence));
+    private void markUp(EndpointEntry endpointEntry, Address from, String reason) {
+        if (endpointEntry.liveness == Liveness.UP || !endpointEntry.mayBeUp()) return;
+        endpointEntry.liveness = Liveness.UP;
+        endpointEntry.evidence = evidence(from, reason);
+        events.accept(new CassandraEvent.Up(endpointEntry.address, endpointEntry.evidence));
     }
 
-    private void down(Known known, Address from, String fact) {
-        if (known.liveness == Liveness.DOWN) return;
-        known.liveness = Liveness.DOWN;
-        known.evidence = evidence(from, fact);
-        events.accept(new CassandraEvent.Down(known.address, known.evidence));
+    private void markDown(EndpointEntry endpointEntry, Address from, String reason) {
+        if (endpointEntry.liveness == Liveness.DOWN) return;
+        endpointEntry.liveness = Liveness.DOWN;
+        endpointEntry.evidence = evidence(from, reason);
+        events.accept(new CassandraEvent.Down(endpointEntry.address, endpointEntry.evidence));
     }
 
     /**
-     * Decides whether a silent node is down.
+     * Marks a silent node as down if the failure detector convicts it.
      *
-     * @param cannotBeReached whether the observer itself has tried to connect to the node, in vain
+     * @param unreachable whether the observer's own connection attempts have failed
      */
-    void judge(Known known, Address self, boolean cannotBeReached) {
-        if (known.liveness == Liveness.DOWN) return;
-        double phi = known.arrivals.phi(nowNanos);
-        double seconds = known.arrivals.silentNanos(nowNanos) / 1e9;
-        boolean neverMoved = !known.hasMoved && nowNanos - known.sinceNanos >= STILL_NANOS;
+    void interpret(EndpointEntry endpointEntry, Address self, boolean unreachable) {
+        if (endpointEntry.liveness == Liveness.DOWN) return;
+        double phi = endpointEntry.detector.phi(nowNanos);
+        double seconds = endpointEntry.detector.silentNanos(nowNanos) / 1e9;
+        boolean neverAdvanced = !endpointEntry.heartbeatAdvanced && nowNanos - endpointEntry.sinceNanos >= HEARTBEAT_TIMEOUT_NANOS;
         if (phi > phiThreshold)
-            down(
-                    known,
+            markDown(
+                    endpointEntry,
                     self,
                     String.format(
                             Locale.ROOT, "no node has had a newer heartbeat for %.1f s: phi is %.1f", seconds, phi));
-        else if (cannotBeReached && neverMoved && known.liveness == Liveness.UNKNOWN)
-            down(known, self, "its heartbeat does not move, and no connection can be opened to it");
+        else if (unreachable && neverAdvanced && endpointEntry.liveness == Liveness.UNKNOWN)
+            markDown(endpointEntry, self, "its heartbeat is not advancing and connections to it fail");
     }
 
-    void forget(Known known, Evidence evidence) {
-        all.remove(known.address);
-        text -= known.state.length();
-        if (forgotten.size() == MOST_FORGOTTEN)
-            forgotten.remove(forgotten.keySet().iterator().next());
-        forgotten.put(known.address, known.state.generation());
-        events.accept(new CassandraEvent.Forgotten(known.address, evidence));
+    void remove(EndpointEntry endpointEntry, Evidence evidence) {
+        entries.remove(endpointEntry.address);
+        totalChars -= endpointEntry.state.length();
+        if (removedGenerations.size() == MAX_REMOVED)
+            removedGenerations.remove(removedGenerations.keySet().iterator().next());
+        removedGenerations.put(endpointEntry.address, endpointEntry.state.generation());
+        events.accept(new CassandraEvent.Removed(endpointEntry.address, evidence));
     }
 }

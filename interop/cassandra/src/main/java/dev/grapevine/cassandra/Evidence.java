@@ -3,10 +3,10 @@ package dev.grapevine.cassandra;
 import dev.grapevine.core.Address;
 
 /**
- * How the observer knows something.
+ * The basis for an observer's conclusion.
  *
  * @param from the node whose message showed it
  * @param epochMillis when, by the observer's wall clock
- * @param fact a sentence for people
+ * @param reason a human-readable explanation
  */
-public record Evidence(Address from, long epochMillis, String fact) {}
+public record Evidence(Address from, long epochMillis, String reason) {}

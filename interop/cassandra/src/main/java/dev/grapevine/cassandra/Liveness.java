@@ -1,8 +1,8 @@
 package dev.grapevine.cassandra;
 
-/** Whether a node is up, as far as an observer can tell. */
+/** An observer's view of whether a node is up. */
 public enum Liveness {
-    /** Nothing has shown it yet. */
+    /** There is no evidence yet. */
     UNKNOWN,
     UP,
     DOWN

@@ -3,7 +3,7 @@ package dev.grapevine.cassandra;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
-import dev.grapevine.cassandra.wire.LinkKind;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.core.Address;
@@ -22,59 +22,61 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a Cassandra cluster's gossip without taking part in it. Once a second it sends one node the digests of all
- * others, never its own, and the node answers with what is newer. So no node lists the observer, asks it or waits for
- * it. It answers nothing and passes nothing on: a node might ask for one that the cluster has removed.
+ * Reads a Cassandra cluster's gossip without joining it. Once a second it sends one node a SYN with the digests of all
+ * nodes but itself, and the ACK carries whatever is newer. No node lists the observer or waits for it. It never
+ * forwards state, which could resurrect a node that the cluster has removed.
  *
- * <p>Before its first question it sends a node an echo. The answer proves that the node reaches the observer, and shows
- * the node's clock. Gossip is stamped with that clock, because Cassandra takes the stamp of the last message for the
- * progress of its own work, and stops to look for dead nodes if that is late.
+ * <p>The first message to each node is an echo request. The response proves that the node can connect back, and reveals
+ * its clock. Gossip is timestamped with that clock, because Cassandra uses the timestamp of the last message to measure
+ * its own backlog, and suspends failure detection if it is old.
  */
 public final class ObserverMachine implements Machine {
     private static final long SECOND = 1_000_000_000L;
-    private static final long ANSWER_NANOS = 5 * SECOND;
+    private static final long RESPONSE_TIMEOUT_NANOS = 5 * SECOND;
     private static final long GOSSIP_EXPIRY_MILLIS = 300_000;
     private static final long REQUEST_EXPIRY_MILLIS = 10_000;
-    /** Nodes drop an echo that is ten seconds old by its own clock, and ours may be late. Over 15 minutes they warn. */
-    private static final long KNOCK_AHEAD_MILLIS = 300_000;
+    /**
+     * Echo requests are postdated in case our clock is behind: nodes drop them after 10 s, and warn beyond 15 minutes.
+     */
+    private static final long ECHO_POSTDATE_MILLIS = 300_000;
 
-    private static final int AT_ONCE = 8; // nodes that are asked in one round at the start
-    private static final int MOST_DIGESTS = 2_000; // fit into a frame, also with IPv6
-    private static final int LARGE_BYTES = 60_000; // nodes warn in their logs of answers above 64 KiB
-    private static final long FULL_NANOS = 5 * SECOND;
-    private static final long FULL_LARGE_NANOS = 300 * SECOND;
-    private static final long FORGET_NANOS = 60 * SECOND;
+    private static final int MAX_NEW_PEERS_PER_ROUND = 8; // first contacts per round
+    private static final int MAX_DIGESTS = 2_000; // fit in one frame, even with IPv6
+    private static final int LARGE_BYTES = 60_000; // nodes log a warning for responses above 64 KiB
+    private static final long FULL_SYNC_NANOS = 5 * SECOND;
+    private static final long LARGE_FULL_SYNC_NANOS = 300 * SECOND;
+    private static final long REMOVAL_DELAY_NANOS = 60 * SECOND;
     private static final long PAUSE_NANOS = 5 * SECOND;
     private static final long LEAVE_NANOS = 2 * SECOND;
 
     private final ObserverSettings settings;
     private final RandomGenerator random;
-    private final Links links;
+    private final Connections connections;
     private final EndpointTable table;
-    private final @Nullable Presence presence; // null for a silent observer
-    private final Peers peers;
+    private final @Nullable LocalEndpointState localState; // null for a passive observer
+    private final PeerSelector peers;
     private Effects effects = new Effects();
     private long nowNanos;
     private long wallMillis; // the wall clock at wallNanos
     private long wallNanos;
     private long roundNanos;
-    private long fullNanos;
+    private long nextFullSyncNanos;
     private int fullBytes;
-    private long lastAnswerNanos;
-    private long doubtUntilNanos;
+    private long lastResponseNanos;
+    private long noConvictionsUntilNanos;
     private long ids;
     private @Nullable Leaving leaving;
 
-    /** The command to leave; its deadline is {@link Long#MAX_VALUE} once it is answered. */
+    /** A pending leave command; the deadline becomes {@link Long#MAX_VALUE} once it has completed. */
     private record Leaving(long id, long deadlineNanos) {}
 
     public ObserverMachine(ObserverSettings settings, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
-        this.links = new Links(settings.address(), new Mail());
-        this.presence = settings.visible() ? new Presence(settings.address()) : null;
+        this.connections = new Connections(settings.address(), new MessageHandler());
+        this.localState = settings.visible() ? new LocalEndpointState(settings.address()) : null;
         this.table = new EndpointTable(settings.phiThreshold(), true, this::publish);
-        this.peers = new Peers(settings.contacts(), table, random);
+        this.peers = new PeerSelector(settings.contacts(), table, random);
     }
 
     @Override
@@ -86,33 +88,33 @@ public final class ObserverMachine implements Machine {
             wallNanos = now;
         }
         table.begin(now, epochMillis());
-        links.begin(now, out);
-        links.handle(input);
-        // A node that prefers TLS would go on to try it, and write an error into its log each time.
-        if (links.pollTls())
-            for (Peer each : peers.all())
-                if (each.question != null && each.question.isKnock()) each.failed(Trouble.ENCRYPTED, now);
+        connections.begin(now, out);
+        connections.handle(input);
+        // A node that prefers TLS would keep trying it and log an error each time.
+        if (connections.pollTls())
+            for (Peer peer : peers.all())
+                if (peer.request != null && peer.request.isEcho()) peer.onFailure(ConnectFailure.TLS_REQUIRED, now);
         if (input instanceof Input.CommandReceived(long id, Command command)) {
-            if (command instanceof CassandraCommand.Look) out.add(new Effect.Complete(id, picture()));
+            if (command instanceof CassandraCommand.GetSnapshot) out.add(new Effect.Complete(id, snapshot()));
             else if (command instanceof CassandraCommand.Leave) leaving = new Leaving(id, now + LEAVE_NANOS);
-            else throw new IllegalArgumentException(command + " is no command of this machine");
+            else throw new IllegalArgumentException("unsupported command: " + command);
         }
-        // As Cassandra: who was held up for so long trusts no silence for a while.
+        // As in Cassandra, suspend failure detection for a while after a long local pause.
         if (input instanceof Input.Paused(long lostNanos) && lostNanos > PAUSE_NANOS)
-            doubtUntilNanos = now + PAUSE_NANOS;
+            noConvictionsUntilNanos = now + PAUSE_NANOS;
         if (leaving != null) leave(leaving);
         else if (now >= roundNanos) round();
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(links.nextDeadlineNanos(), leaving == null ? roundNanos : leaving.deadlineNanos);
+        return Math.min(connections.nextDeadlineNanos(), leaving == null ? roundNanos : leaving.deadlineNanos);
     }
 
     private void publish(CassandraEvent event) {
         effects.add(new Effect.Publish(event));
         Peer peer = peers.get(event.endpoint());
-        if (event instanceof CassandraEvent.Up && peer != null) peer.mayAnswerAgain();
+        if (event instanceof CassandraEvent.Up && peer != null) peer.resetBackoff();
     }
 
     private long epochMillis() {
@@ -120,66 +122,66 @@ public final class ObserverMachine implements Machine {
     }
 
     private void leave(Leaving command) {
-        boolean waits = peers.all().stream().anyMatch(each -> each.question != null);
-        if (waits && nowNanos < command.deadlineNanos || command.deadlineNanos == Long.MAX_VALUE) return;
+        boolean pending = peers.all().stream().anyMatch(peer -> peer.request != null);
+        if (pending && nowNanos < command.deadlineNanos || command.deadlineNanos == Long.MAX_VALUE) return;
         effects.add(new Effect.Complete(command.id, true));
         leaving = new Leaving(command.id, Long.MAX_VALUE);
     }
 
     private void round() {
         roundNanos = nowNanos + SECOND;
-        for (Peer each : peers.all()) {
-            Peer.Question question = each.question;
-            if (question != null && nowNanos >= question.deadlineNanos() && !links.isOpening(each.dialed))
-                each.failed(silence(each, question), nowNanos);
+        for (Peer peer : peers.all()) {
+            Peer.Request request = peer.request;
+            if (request != null && nowNanos >= request.deadlineNanos() && !connections.isOpening(peer.dialed))
+                peer.onFailure(timeoutCause(peer, request), nowNanos);
         }
-        judge();
-        if (presence != null) presence.beat(table);
+        detectFailures();
+        if (localState != null) localState.heartbeat(table);
         Peer next = peers.next(nowNanos);
-        if (next != null) ask(next);
-        survey();
+        if (next != null) sendRequest(next);
+        contactNewPeers();
     }
 
-    /** Asks nodes for the first time, several at once. */
-    private void survey() {
-        for (int i = 0; i < AT_ONCE && peers.isSurveying(); i++) {
+    /** Contacts nodes for the first time, several in parallel. */
+    private void contactNewPeers() {
+        for (int i = 0; i < MAX_NEW_PEERS_PER_ROUND && peers.isDiscovering(); i++) {
             Peer peer = peers.nextNew(nowNanos);
             if (peer == null) return;
-            ask(peer);
+            sendRequest(peer);
         }
     }
 
-    private static Trouble silence(Peer peer, Peer.Question question) {
-        if (question.isKnock()) return Trouble.MUTE;
-        return peer.hasAnsweredGossip ? Trouble.SILENT : Trouble.OTHER_CLUSTER;
+    private static ConnectFailure timeoutCause(Peer peer, Peer.Request request) {
+        if (request.isEcho()) return ConnectFailure.NO_ECHO;
+        return peer.ackReceived ? ConnectFailure.TIMED_OUT : ConnectFailure.CLUSTER_MISMATCH;
     }
 
-    private void judge() {
-        // While nobody answers, the silence may be our own.
-        boolean isCutOff = nowNanos - lastAnswerNanos > ANSWER_NANOS;
-        if (nowNanos < doubtUntilNanos) return;
-        for (Known each : table.all()) {
-            Peer peer = peers.get(each.address);
-            Trouble trouble = peer == null ? null : peer.trouble;
-            if (isCutOff && trouble != Trouble.REFUSED) continue;
-            table.judge(each, settings.address(), trouble == Trouble.REFUSED || trouble == Trouble.UNREACHABLE);
+    private void detectFailures() {
+        // If no node responds, the observer itself may be partitioned.
+        boolean isIsolated = nowNanos - lastResponseNanos > RESPONSE_TIMEOUT_NANOS;
+        if (nowNanos < noConvictionsUntilNanos) return;
+        for (EndpointEntry entry : table.all()) {
+            Peer peer = peers.get(entry.address);
+            ConnectFailure failure = peer == null ? null : peer.failure;
+            if (isIsolated && failure != ConnectFailure.REFUSED) continue;
+            table.interpret(entry, settings.address(), failure == ConnectFailure.REFUSED || failure == ConnectFailure.UNREACHABLE);
         }
     }
 
-    private void ask(Peer peer) {
-        if (!peer.hasAnsweredKnock) {
+    private void sendRequest(Peer peer) {
+        if (!peer.echoReceived) {
             long id = ++ids;
-            peer.question = new Peer.Question(id, true, false, Map.of(), nowNanos + ANSWER_NANOS);
+            peer.request = new Peer.Request(id, true, false, Map.of(), nowNanos + RESPONSE_TIMEOUT_NANOS);
             send(peer, id, REQUEST_EXPIRY_MILLIS, Verb.ECHO_REQ, new byte[0]);
             return;
         }
         boolean isSmall = fullBytes <= LARGE_BYTES;
-        boolean isFull = nowNanos >= fullNanos || isSmall && !peer.hasAnsweredGossip;
+        boolean isFull = nowNanos >= nextFullSyncNanos || isSmall && !peer.ackReceived;
         Map<Address, Digest> digests = isFull ? Map.of() : digests();
-        if (isFull) fullNanos = nowNanos + FULL_NANOS;
-        peer.question = new Peer.Question(++ids, false, isFull, digests, nowNanos + ANSWER_NANOS);
+        if (isFull) nextFullSyncNanos = nowNanos + FULL_SYNC_NANOS;
+        peer.request = new Peer.Request(++ids, false, isFull, digests, nowNanos + RESPONSE_TIMEOUT_NANOS);
         List<Digest> offered = new ArrayList<>(digests.values());
-        if (presence != null && presence.isAnnounced() && !isFull) offered.add(presence.digest());
+        if (localState != null && localState.isAnnounced() && !isFull) offered.add(localState.digest());
         send(peer, new Gossip.Syn(settings.cluster(), settings.partitioner(), offered));
     }
 
@@ -188,50 +190,50 @@ public final class ObserverMachine implements Machine {
     }
 
     private void send(Peer peer, long id, long expiryMillis, int verb, byte[] payload) {
-        long created = epochMillis() + (verb == Verb.ECHO_REQ ? KNOCK_AHEAD_MILLIS : peer.clockMillis);
-        links.send(peer.dialed, LinkKind.URGENT, Message.of(id, created, expiryMillis, verb, payload));
+        long created = epochMillis() + (verb == Verb.ECHO_REQ ? ECHO_POSTDATE_MILLIS : peer.clockSkewMillis);
+        connections.send(peer.dialed, ConnectionType.URGENT, Message.of(id, created, expiryMillis, verb, payload));
     }
 
-    /** What we know of the nodes that somebody has heard of. Of too many, a part by chance. */
+    /** Returns the digests of all nodes with a generation, or a random subset if there are too many. */
     private Map<Address, Digest> digests() {
-        List<Known> some = new ArrayList<>(table.all());
-        some.removeIf(each -> each.state.generation() == 0);
-        if (some.size() > MOST_DIGESTS) Collections.shuffle(some, random);
+        List<EndpointEntry> candidates = new ArrayList<>(table.all());
+        candidates.removeIf(entry -> entry.state.generation() == 0);
+        if (candidates.size() > MAX_DIGESTS) Collections.shuffle(candidates, random);
         Map<Address, Digest> digests = new LinkedHashMap<>();
-        for (Known each : some.subList(0, Math.min(MOST_DIGESTS, some.size())))
-            digests.put(each.address, new Digest(each.address, each.state.generation(), each.state.maxVersion()));
+        for (EndpointEntry entry : candidates.subList(0, Math.min(MAX_DIGESTS, candidates.size())))
+            digests.put(entry.address, new Digest(entry.address, entry.state.generation(), entry.state.maxVersion()));
         return digests;
     }
 
-    private Picture picture() {
+    private ClusterSnapshot snapshot() {
         List<Endpoint> endpoints = new ArrayList<>();
-        boolean settled = lastAnswerNanos > 0;
-        boolean isSurveying = peers.countSettled() < Peers.MOST_AT_START;
-        for (Known each : table.all()) {
-            endpoints.add(each.endpoint(nowNanos));
-            if (each.liveness == Liveness.UNKNOWN) settled = false;
+        boolean complete = lastResponseNanos > 0;
+        boolean isDiscovering = peers.contactedCount() < PeerSelector.MAX_INITIAL_CONTACTS;
+        for (EndpointEntry entry : table.all()) {
+            endpoints.add(entry.endpoint(nowNanos));
+            if (entry.liveness == Liveness.UNKNOWN) complete = false;
         }
-        List<Picture.View> views = new ArrayList<>();
-        for (Peer each : peers.all()) {
-            Known known = table.get(each.identity);
-            if (known != null && !known.mayBeUp()) continue;
-            if (each.isSettled()) views.add(each.view(table, nowNanos));
-            else if (isSurveying) settled = false;
+        List<ClusterSnapshot.View> views = new ArrayList<>();
+        for (Peer entry : peers.all()) {
+            EndpointEntry endpointEntry = table.get(entry.identity);
+            if (endpointEntry != null && !endpointEntry.mayBeUp()) continue;
+            if (entry.isContacted()) views.add(entry.view(table, nowNanos));
+            else if (isDiscovering) complete = false;
         }
-        return new Picture(List.copyOf(endpoints), List.copyOf(views), settled, links.refused());
+        return new ClusterSnapshot(List.copyOf(endpoints), List.copyOf(views), complete, connections.rejected());
     }
 
-    /** Takes what arrives. */
-    private final class Mail implements Links.Owner {
+    /** Handles incoming messages. */
+    private final class MessageHandler implements Connections.Listener {
         @Override
         public boolean accepts(Address from) {
-            return presence != null || peers.expects(from);
+            return localState != null || peers.expects(from);
         }
 
         @Override
-        public void onFailure(Address to, Trouble trouble) {
-            for (Peer each : peers.all())
-                if (each.dialed.equals(to) && each.question != null) each.failed(trouble, nowNanos);
+        public void onFailure(Address to, ConnectFailure failure) {
+            for (Peer peer : peers.all())
+                if (peer.dialed.equals(to) && peer.request != null) peer.onFailure(failure, nowNanos);
         }
 
         @Override
@@ -241,131 +243,131 @@ public final class ObserverMachine implements Machine {
                     case Verb.ECHO_RSP -> onEcho(from, message);
                     case Verb.GOSSIP_DIGEST_ACK -> onAck(from, message);
                     default -> {
-                        if (presence != null) respond(presence, from, message);
-                        else links.refuse();
+                        if (localState != null) respond(localState, from, message);
+                        else connections.countRejected();
                     }
                 }
-            } catch (MalformedPacketException malformed) {
-                links.refuse();
+            } catch (MalformedPacketException e) {
+                connections.countRejected();
             }
         }
     }
 
     private void onEcho(Address from, Message message) {
         for (Peer peer : peers.all()) {
-            Peer.Question question = peer.question;
-            if (question == null || !question.isKnock() || question.id() != message.id()) continue;
+            Peer.Request request = peer.request;
+            if (request == null || !request.isEcho() || request.id() != message.id()) continue;
             peers.identify(peer, from);
-            heard(peer, message);
-            peer.hasAnsweredKnock = true;
-            table.answered(from);
-            ask(peer);
+            onResponse(peer, message);
+            peer.echoReceived = true;
+            table.onResponse(from);
+            sendRequest(peer);
             return;
         }
-        links.refuse();
+        connections.countRejected();
     }
 
-    private void heard(Peer peer, Message message) {
-        peer.answered();
-        int ahead = message.createdMillis() - (int) epochMillis(); // the lowest 32 bits of both
-        peer.clockMillis = ahead;
-        lastAnswerNanos = nowNanos;
+    private void onResponse(Peer peer, Message message) {
+        peer.onResponse();
+        int skew = message.createdMillis() - (int) epochMillis(); // compares the low 32 bits
+        peer.clockSkewMillis = skew;
+        lastResponseNanos = nowNanos;
     }
 
     private void onAck(Address from, Message message) {
         Peer peer = peers.get(from);
-        Peer.Question question = peer == null ? null : peer.question;
-        if (peer == null || question == null || question.isKnock()) {
-            links.refuse();
+        Peer.Request request = peer == null ? null : peer.request;
+        if (peer == null || request == null || request.isEcho()) {
+            connections.countRejected();
             return;
         }
         int size = message.payload().remaining();
         Gossip.Ack ack = Gossip.ack(message.payload());
-        heard(peer, message);
-        peer.hasAnsweredGossip = true;
-        EndpointState ours = ack.states().remove(settings.address());
+        onResponse(peer, message);
+        peer.ackReceived = true;
+        EndpointState local = ack.states().remove(settings.address());
         apply(ack.states(), from);
-        table.answered(from);
-        if (presence != null) {
-            int remembered = ours == null ? 0 : ours.generation();
-            if (question.isFull() || remembered > 0) presence.announce(remembered, epochMillis());
-            if (ack.digests().stream().anyMatch(each -> each.endpoint().equals(settings.address())))
-                send(peer, new Gossip.Ack2(Map.of(settings.address(), presence.state())));
+        table.onResponse(from);
+        if (localState != null) {
+            int remembered = local == null ? 0 : local.generation();
+            if (request.isFull() || remembered > 0) localState.announce(remembered, epochMillis());
+            if (ack.digests().stream().anyMatch(digest -> digest.endpoint().equals(settings.address())))
+                send(peer, new Gossip.Ack2(Map.of(settings.address(), localState.state())));
         }
-        if (question.isFull()) {
+        if (request.isFull()) {
             fullBytes = size;
-            fullNanos = nowNanos + (size <= LARGE_BYTES ? FULL_NANOS : FULL_LARGE_NANOS);
-            onFull(peer, ack.states());
-        } else compare(peer, question.digests(), ack);
-        survey();
+            nextFullSyncNanos = nowNanos + (size <= LARGE_BYTES ? FULL_SYNC_NANOS : LARGE_FULL_SYNC_NANOS);
+            onFullState(peer, ack.states());
+        } else compare(peer, request.digests(), ack);
+        contactNewPeers();
     }
 
     private void apply(Map<Address, EndpointState> states, Address from) {
-        for (int refused = table.apply(states, from); refused > 0; refused--) links.refuse();
+        for (int rejected = table.apply(states, from); rejected > 0; rejected--) connections.countRejected();
     }
 
-    private void respond(Presence self, Address from, Message message) {
-        Presence.Reply reply = self.reply(from, message, table);
+    private void respond(LocalEndpointState self, Address from, Message message) {
+        LocalEndpointState.Reply reply = self.reply(from, message, table);
         if (reply == null) return;
-        Peer peer = peers.get(from); // a stranger is answered, and not remembered
-        long created = epochMillis() + (peer == null ? 0 : peer.clockMillis);
-        links.send(
+        Peer peer = peers.get(from); // unknown senders get a response but are not tracked
+        long created = epochMillis() + (peer == null ? 0 : peer.clockSkewMillis);
+        connections.send(
                 peer == null ? from : peer.dialed,
                 reply.kind(),
                 Message.of(message.id(), created, message.expiresMillis(), reply.verb(), reply.payload()));
     }
 
-    /** The answer to a question with digests: the node requests what it lacks, and sends what is newer. */
-    private void compare(Peer peer, Map<Address, Digest> asked, Gossip.Ack ack) {
-        for (Address each : asked.keySet()) {
-            peer.behind.remove(each);
-            peer.missing.remove(each);
-            if (!ack.states().containsKey(each)) peer.statuses.remove(each);
+    /** Updates a peer's view from an ACK: its digests show what it lacks. */
+    private void compare(Peer peer, Map<Address, Digest> sent, Gossip.Ack ack) {
+        for (Address address : sent.keySet()) {
+            peer.behind.remove(address);
+            peer.missing.remove(address);
+            if (!ack.states().containsKey(address)) peer.statuses.remove(address);
         }
-        for (Digest wanted : ack.digests()) {
-            Digest ours = asked.get(wanted.endpoint());
-            if (ours == null) continue;
-            if (wanted.maxVersion() == 0) peer.missing.add(wanted.endpoint());
-            else peer.behind.put(wanted.endpoint(), ours.maxVersion() - wanted.maxVersion());
+        for (Digest requested : ack.digests()) {
+            Digest local = sent.get(requested.endpoint());
+            if (local == null) continue;
+            if (requested.maxVersion() == 0) peer.missing.add(requested.endpoint());
+            else peer.behind.put(requested.endpoint(), local.maxVersion() - requested.maxVersion());
         }
     }
 
-    /** All that a node knows. */
-    private void onFull(Peer peer, Map<Address, EndpointState> states) {
+    /** Updates a peer's view from its full state. */
+    private void onFullState(Peer peer, Map<Address, EndpointState> states) {
         peer.behind.clear();
         peer.missing.clear();
         peer.statuses.clear();
-        for (Known each : List.copyOf(table.all())) {
-            EndpointState theirs = states.get(each.address);
-            if (theirs == null) {
-                peer.missing.add(each.address);
-                onMissing(each, peer.identity);
+        for (EndpointEntry entry : List.copyOf(table.all())) {
+            EndpointState remote = states.get(entry.address);
+            if (remote == null) {
+                peer.missing.add(entry.address);
+                onMissing(entry, peer.identity);
                 continue;
             }
-            each.missingAt = null;
-            if (theirs.generation() < each.state.generation()) peer.missing.add(each.address);
-            else if (theirs.maxVersion() < each.state.maxVersion())
-                peer.behind.put(each.address, each.state.maxVersion() - theirs.maxVersion());
-            if (!theirs.status().equals(each.state.status()))
-                peer.statuses.put(each.address, theirs.status().isEmpty() ? "none" : Endpoint.status(theirs));
+            entry.missingAt = null;
+            if (remote.generation() < entry.state.generation()) peer.missing.add(entry.address);
+            else if (remote.maxVersion() < entry.state.maxVersion())
+                peer.behind.put(entry.address, entry.state.maxVersion() - remote.maxVersion());
+            if (!remote.status().equals(entry.state.status()))
+                peer.statuses.put(entry.address, remote.status().isEmpty() ? "none" : Endpoint.status(remote));
         }
     }
 
-    /** Two nodes, a minute apart, no longer know an endpoint: the cluster has forgotten it. */
-    private void onMissing(Known known, Address node) {
-        if (known.missingAt == null) {
-            known.missingAt = node;
-            known.missingNanos = nowNanos;
+    /** Removes an endpoint once two nodes, at least a minute apart, no longer list it. */
+    private void onMissing(EndpointEntry endpointEntry, Address node) {
+        if (endpointEntry.missingAt == null) {
+            endpointEntry.missingAt = node;
+            endpointEntry.missingNanos = nowNanos;
             return;
         }
-        boolean isOther = !node.equals(known.missingAt)
+        boolean isOther = !node.equals(endpointEntry.missingAt)
                 || peers.all().stream()
-                                .filter(each -> each.hasAnsweredGossip && each.trouble == null)
+                                .filter(other -> other.ackReceived && other.failure == null)
                                 .count()
                         == 1;
-        if (!isOther || nowNanos - known.missingNanos < FORGET_NANOS) return;
-        String fact = known.missingAt + " and " + node + " no longer know it";
-        table.forget(known, new Evidence(node, epochMillis(), fact));
-        peers.remove(known.address);
+        if (!isOther || nowNanos - endpointEntry.missingNanos < REMOVAL_DELAY_NANOS) return;
+        String reason = endpointEntry.missingAt + " and " + node + " no longer list it";
+        table.remove(endpointEntry, new Evidence(node, epochMillis(), reason));
+        peers.remove(endpointEntry.address);
     }
 }

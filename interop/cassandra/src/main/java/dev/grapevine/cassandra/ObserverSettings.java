@@ -4,14 +4,14 @@ import dev.grapevine.core.Address;
 import java.util.List;
 
 /**
- * The settings of a {@link ObserverMachine}.
+ * The settings of an {@link ObserverMachine}.
  *
- * @param cluster the name of the cluster, {@code cluster_name} in its configuration
- * @param partitioner the full name of its class
- * @param address where nodes reach this observer; no node may ever have this address
- * @param contacts nodes to begin with
- * @param phiThreshold how sure the observer must be that a node is down: 8, or 10 to 12 on a shaky network
- * @param visible whether the observer takes part in gossip. Then nodes list it, and {@code ALTER KEYSPACE} fails
+ * @param cluster the cluster's {@code cluster_name}
+ * @param partitioner the fully qualified class name of its partitioner
+ * @param address the advertised address; it must never be used by a Cassandra node
+ * @param contacts the nodes to contact first
+ * @param phiThreshold the phi at which a node is marked down: 8, or 10 to 12 on an unreliable network
+ * @param visible whether the observer joins gossip. Nodes then list it, and {@code ALTER KEYSPACE} fails
  */
 public record ObserverSettings(
         String cluster,
@@ -22,16 +22,15 @@ public record ObserverSettings(
         boolean visible) {
     public ObserverSettings {
         contacts = List.copyOf(contacts);
-        if (contacts.isEmpty()) throw new IllegalArgumentException("an observer needs a node to begin with");
+        if (contacts.isEmpty()) throw new IllegalArgumentException("contacts must not be empty");
         if (address.isWildcard() || address.port() == 0)
-            throw new IllegalArgumentException(address + " is no address that nodes can connect to");
-        for (Address each : contacts)
-            if (each.port() == address.port())
-                throw new IllegalArgumentException("port " + address.port()
-                        + " is the nodes' own: a node might be started at the observer's address some day");
+            throw new IllegalArgumentException("address must have a specific host and port: " + address);
+        for (Address contact : contacts)
+            if (contact.port() == address.port())
+                throw new IllegalArgumentException("address must not use the storage port " + address.port() + ": a node might later be started at the same address");
     }
 
-    /** A silent observer of a cluster with the default partitioner. */
+    /** Returns the settings of a passive observer for a cluster with the default partitioner. */
     public static ObserverSettings of(String cluster, Address address, List<Address> contacts) {
         return new ObserverSettings(
                 cluster, Partitioner.MURMUR3.className(), address, contacts, PhiAccrual.THRESHOLD, false);

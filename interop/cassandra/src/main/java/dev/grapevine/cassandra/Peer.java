@@ -8,31 +8,31 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A node that an observer asks, and what it has answered. */
+/** A node that the observer polls, and the state of that exchange. */
 final class Peer {
-    private static final long FIRST_PAUSE_NANOS = 5_000_000_000L;
-    private static final long LONGEST_PAUSE_NANOS = 300_000_000_000L;
-    private static final int MUST_BE_DEAD_SECONDS = 19; // phi reaches 8 after 18.4 mean intervals of a second
+    private static final long MIN_BACKOFF_NANOS = 5_000_000_000L;
+    private static final long MAX_BACKOFF_NANOS = 300_000_000_000L;
+    private static final int CONVICTION_SECONDS = 19; // phi reaches 8 after 18.4 mean intervals of a second
 
-    /** A question without an answer so far. */
-    record Question(long id, boolean isKnock, boolean isFull, Map<Address, Digest> digests, long deadlineNanos) {}
+    /** An outstanding request. */
+    record Request(long id, boolean isEcho, boolean isFull, Map<Address, Digest> digests, long deadlineNanos) {}
 
     final Address dialed;
-    Address identity; // the address that it gives itself
+    Address identity; // the address that it reports for itself
 
     @Nullable
-    Question question;
+    Request request;
 
     @Nullable
-    Trouble trouble;
+    ConnectFailure failure;
 
-    boolean hasAnsweredKnock;
-    boolean hasAnsweredGossip;
-    long clockMillis; // how far its clock is ahead of ours
+    boolean echoReceived;
+    boolean ackReceived;
+    long clockSkewMillis; // its clock minus ours
     private long notBeforeNanos;
-    private long pauseNanos = FIRST_PAUSE_NANOS;
+    private long backoffNanos = MIN_BACKOFF_NANOS;
 
-    final Map<Address, Integer> behind = new LinkedHashMap<>(); // by how many versions, for nodes where it is
+    final Map<Address, Integer> behind = new LinkedHashMap<>(); // version lag per endpoint
     final Set<Address> missing = new LinkedHashSet<>();
     final Map<Address, String> statuses = new LinkedHashMap<>();
 
@@ -41,44 +41,44 @@ final class Peer {
         this.identity = dialed;
     }
 
-    boolean mayBeAsked(long nowNanos) {
-        return question == null && nowNanos >= notBeforeNanos;
+    boolean isReady(long nowNanos) {
+        return request == null && nowNanos >= notBeforeNanos;
     }
 
-    /** Whether an observer knows what to expect of this node. */
-    boolean isSettled() {
-        return hasAnsweredGossip || trouble != null;
+    /** Returns whether the first contact has succeeded or failed. */
+    boolean isContacted() {
+        return ackReceived || failure != null;
     }
 
-    void failed(Trouble why, long nowNanos) {
-        question = null;
-        trouble = why;
-        if (why.isLogged() && !hasAnsweredGossip) pauseNanos = LONGEST_PAUSE_NANOS;
-        notBeforeNanos = nowNanos + pauseNanos;
-        pauseNanos = Math.min(LONGEST_PAUSE_NANOS, 2 * pauseNanos);
+    void onFailure(ConnectFailure cause, long nowNanos) {
+        request = null;
+        failure = cause;
+        if (cause.isLogged() && !ackReceived) backoffNanos = MAX_BACKOFF_NANOS;
+        notBeforeNanos = nowNanos + backoffNanos;
+        backoffNanos = Math.min(MAX_BACKOFF_NANOS, 2 * backoffNanos);
     }
 
-    void answered() {
-        question = null;
-        trouble = null;
-        pauseNanos = FIRST_PAUSE_NANOS;
+    void onResponse() {
+        request = null;
+        failure = null;
+        backoffNanos = MIN_BACKOFF_NANOS;
     }
 
-    /** The cluster says that it is up, so the observer does not wait until its pause is over. */
-    void mayAnswerAgain() {
+    /** Cancels the backoff, because gossip shows that the node is up again. */
+    void resetBackoff() {
         notBeforeNanos = 0;
-        pauseNanos = FIRST_PAUSE_NANOS;
+        backoffNanos = MIN_BACKOFF_NANOS;
     }
 
-    Picture.View view(EndpointTable table, long nowNanos) {
+    ClusterSnapshot.View view(EndpointTable table, long nowNanos) {
         Set<Address> down = new LinkedHashSet<>();
-        for (Known each : table.all()) {
-            long seconds = (nowNanos - each.movedNanos) / 1_000_000_000 + behind.getOrDefault(each.address, 0);
-            if (each.mayBeUp() && seconds >= MUST_BE_DEAD_SECONDS && !each.address.equals(identity))
-                down.add(each.address);
+        for (EndpointEntry endpoint : table.all()) {
+            long seconds = (nowNanos - endpoint.lastHeartbeatNanos) / 1_000_000_000 + behind.getOrDefault(endpoint.address, 0);
+            if (endpoint.mayBeUp() && seconds >= CONVICTION_SECONDS && !endpoint.address.equals(identity))
+                down.add(endpoint.address);
         }
         Set<Address> unknown = new LinkedHashSet<>(missing);
-        unknown.removeIf(each -> table.get(each) == null);
-        return new Picture.View(identity, trouble, clockMillis, down, unknown, Map.copyOf(statuses));
+        unknown.removeIf(endpoint -> table.get(endpoint) == null);
+        return new ClusterSnapshot.View(identity, failure, clockSkewMillis, down, unknown, Map.copyOf(statuses));
     }
 }

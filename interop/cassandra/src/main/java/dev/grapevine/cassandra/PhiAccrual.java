@@ -1,31 +1,31 @@
 package dev.grapevine.cassandra;
 
 /**
- * A failure detector that learns how often a node is heard of (Hayashibara et al., "The φ accrual failure detector",
- * 2004), with the numbers of {@code gms/FailureDetector.java}. Phi grows with the silence: at 8 the node is down, which
- * takes 18.4 times the mean interval.
+ * A phi accrual failure detector (Hayashibara et al., "The φ accrual failure detector", 2004) with the constants of
+ * {@code gms/FailureDetector.java}. Phi grows with the time since the last heartbeat and reaches the threshold of 8
+ * after 18.4 mean intervals.
  */
 final class PhiAccrual {
     static final double THRESHOLD = 8;
 
     private static final long SECOND = 1_000_000_000;
-    private static final long LONGEST_NANOS = 2 * SECOND;
+    private static final long MAX_INTERVAL_NANOS = 2 * SECOND;
     private static final int WINDOW = 1_000;
     private static final double FACTOR = 1 / Math.log(10);
 
-    private int[] micros = new int[8]; // a ring of the last intervals
+    private int[] micros = new int[8]; // ring buffer of recent intervals
     private int count;
     private long sumMicros;
     private long lastNanos;
 
-    /** The node was heard of. A longer pause than two seconds does not count as an interval. */
+    /** Records a heartbeat. Intervals longer than two seconds are left out of the mean. */
     void report(long nowNanos) {
-        if (count == 0) add(LONGEST_NANOS);
-        else if (nowNanos - lastNanos <= LONGEST_NANOS) add(nowNanos - lastNanos);
+        if (count == 0) add(MAX_INTERVAL_NANOS);
+        else if (nowNanos - lastNanos <= MAX_INTERVAL_NANOS) add(nowNanos - lastNanos);
         lastNanos = nowNanos;
     }
 
-    /** The node lives, though this was no heartbeat and says nothing of the usual interval. */
+    /** Records a sign of life that is not a heartbeat, without affecting the mean interval. */
     void touch(long nowNanos) {
         lastNanos = nowNanos;
     }
@@ -33,14 +33,14 @@ final class PhiAccrual {
     private void add(long nanos) {
         if (count == micros.length && count < WINDOW)
             micros = java.util.Arrays.copyOf(micros, Math.min(WINDOW, 2 * count));
-        int at = count % WINDOW;
-        if (count >= WINDOW) sumMicros -= micros[at];
-        micros[at] = (int) (nanos / 1_000);
-        sumMicros += micros[at];
+        int index = count % WINDOW;
+        if (count >= WINDOW) sumMicros -= micros[index];
+        micros[index] = (int) (nanos / 1_000);
+        sumMicros += micros[index];
         count = count + 1 < 2 * WINDOW ? count + 1 : WINDOW;
     }
 
-    /** How long the node has been silent, nanoseconds. */
+    /** Returns the time since the last sign of life. */
     long silentNanos(long nowNanos) {
         return nowNanos - lastNanos;
     }

@@ -15,97 +15,97 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Who stores what: the owner of each token, and the replicas that follow it. The placement is the one of Cassandra's
- * own strategies. A token belongs to the first node at or after it.
+ * Maps tokens to their replicas, with the placement of Cassandra's replication strategies. A token belongs to the first
+ * node at or after it.
  */
 public final class TokenRing {
     private final NavigableMap<BigInteger, Endpoint> owners = new TreeMap<>();
-    private final Map<BigInteger, Set<Address>> disputed = new TreeMap<>();
+    private final Map<BigInteger, Set<Address>> tokenCollisions = new TreeMap<>();
     private final Map<String, Set<Address>> nodes = new HashMap<>(); // by data center
     private final Map<String, Set<String>> racks = new HashMap<>(); // by data center
 
-    /** The ring of those {@code endpoints} that are in it. */
+    /** Builds the ring from those {@code endpoints} that own tokens. */
     public TokenRing(Collection<Endpoint> endpoints) {
-        for (Endpoint each : endpoints) {
-            if (!each.isInRing()) continue;
-            for (BigInteger token : each.tokens()) {
+        for (Endpoint endpoint : endpoints) {
+            if (!endpoint.isInRing()) continue;
+            for (BigInteger token : endpoint.tokens()) {
                 Endpoint other = owners.get(token);
-                if (other != null && !other.address().equals(each.address()))
-                    disputed.computeIfAbsent(token, none -> new LinkedHashSet<>(List.of(other.address())))
-                            .add(each.address());
-                if (other == null || each.state().generation() > other.state().generation()) owners.put(token, each);
+                if (other != null && !other.address().equals(endpoint.address()))
+                    tokenCollisions.computeIfAbsent(token, key -> new LinkedHashSet<>(List.of(other.address())))
+                            .add(endpoint.address());
+                if (other == null || endpoint.state().generation() > other.state().generation()) owners.put(token, endpoint);
             }
         }
-        for (Endpoint each : owners.values()) {
-            nodes.computeIfAbsent(each.dataCenter(), none -> new HashSet<>()).add(each.address());
-            racks.computeIfAbsent(each.dataCenter(), none -> new HashSet<>()).add(each.rack());
+        for (Endpoint endpoint : owners.values()) {
+            nodes.computeIfAbsent(endpoint.dataCenter(), key -> new HashSet<>()).add(endpoint.address());
+            racks.computeIfAbsent(endpoint.dataCenter(), key -> new HashSet<>()).add(endpoint.rack());
         }
     }
 
-    /** Tokens that several nodes claim. The one that was started last owns them. */
-    public Map<BigInteger, Set<Address>> disputed() {
-        return disputed;
+    /** Returns the tokens claimed by several nodes. The node with the highest generation owns them. */
+    public Map<BigInteger, Set<Address>> tokenCollisions() {
+        return tokenCollisions;
     }
 
-    /** The replicas of a token by SimpleStrategy, its owner first. */
+    /** Returns the replicas of a token under SimpleStrategy, primary first. */
     public List<Address> replicas(BigInteger token, int factor) {
         Set<Address> replicas = new LinkedHashSet<>();
-        for (Endpoint each : from(token)) {
+        for (Endpoint endpoint : ownersFrom(token)) {
             if (replicas.size() >= factor) break;
-            replicas.add(each.address());
+            replicas.add(endpoint.address());
         }
         return List.copyOf(replicas);
     }
 
     /**
-     * The replicas of a token by NetworkTopologyStrategy, in the order of the ring.
+     * Returns the replicas of a token under NetworkTopologyStrategy, in ring order.
      *
-     * @param factors how many replicas each data center has
+     * @param factors the replication factor of each data center
      */
     public List<Address> replicas(BigInteger token, Map<String, Integer> factors) {
-        Map<String, Chosen> chosen = new LinkedHashMap<>();
-        for (Map.Entry<String, Integer> each : factors.entrySet()) {
-            String center = each.getKey();
-            int factor = each.getValue();
-            int missing = Math.min(factor, nodes.getOrDefault(center, Set.of()).size());
+        Map<String, Placement> placements = new LinkedHashMap<>();
+        for (Map.Entry<String, Integer> entry : factors.entrySet()) {
+            String dataCenter = entry.getKey();
+            int factor = entry.getValue();
+            int missing = Math.min(factor, nodes.getOrDefault(dataCenter, Set.of()).size());
             if (missing > 0)
-                chosen.put(
-                        center,
-                        new Chosen(
+                placements.put(
+                        dataCenter,
+                        new Placement(
                                 missing,
-                                factor - racks.getOrDefault(center, Set.of()).size()));
+                                factor - racks.getOrDefault(dataCenter, Set.of()).size()));
         }
         Set<Address> replicas = new LinkedHashSet<>();
-        for (Endpoint each : from(token)) {
-            if (chosen.isEmpty()) break;
-            Chosen center = chosen.get(each.dataCenter());
-            if (center == null || replicas.contains(each.address()) || !center.takes(each.rack())) continue;
-            replicas.add(each.address());
-            if (center.missing == 0) chosen.remove(each.dataCenter());
+        for (Endpoint endpoint : ownersFrom(token)) {
+            if (placements.isEmpty()) break;
+            Placement dataCenter = placements.get(endpoint.dataCenter());
+            if (dataCenter == null || replicas.contains(endpoint.address()) || !dataCenter.tryAdd(endpoint.rack())) continue;
+            replicas.add(endpoint.address());
+            if (dataCenter.missing == 0) placements.remove(endpoint.dataCenter());
         }
         return List.copyOf(replicas);
     }
 
-    /** The choice in one data center: a second node of a rack counts only if there are fewer racks than replicas. */
-    private static final class Chosen {
+    /** Placement within one data center: a rack is reused only if there are fewer racks than replicas. */
+    private static final class Placement {
         final Set<String> racks = new HashSet<>();
         int missing;
-        int repeats;
+        int rackRepeats;
 
-        Chosen(int missing, int repeats) {
+        Placement(int missing, int rackRepeats) {
             this.missing = missing;
-            this.repeats = repeats;
+            this.rackRepeats = rackRepeats;
         }
 
-        boolean takes(String rack) {
-            if (!racks.add(rack) && --repeats < 0) return false;
+        boolean tryAdd(String rack) {
+            if (!racks.add(rack) && --rackRepeats < 0) return false;
             missing--;
             return true;
         }
     }
 
-    /** The owners of all tokens, once around the ring. */
-    private List<Endpoint> from(BigInteger token) {
+    /** Returns the token owners in ring order, starting at {@code token}. */
+    private List<Endpoint> ownersFrom(BigInteger token) {
         List<Endpoint> around = new ArrayList<>(owners.tailMap(token, true).values());
         around.addAll(owners.headMap(token, false).values());
         return around;

@@ -1,4 +1,4 @@
-/** Cassandra in its own words. */
+/** Cassandra's gossip protocol as a deterministic state machine, with its failure detector and token ring. */
 @NullMarked
 package dev.grapevine.cassandra;
 

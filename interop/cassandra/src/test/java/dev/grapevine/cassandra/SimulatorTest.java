@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Members that gossip as Cassandra does, and observers that look at them. */
+/** Tests observers against simulated Cassandra nodes. */
 class SimulatorTest {
     private record Published(int host, double seconds, CassandraEvent event) {}
 
@@ -58,65 +58,65 @@ class SimulatorTest {
                         start.random()));
     }
 
-    private Picture look(Host host) {
-        Reply reply = sim.command(host, new CassandraCommand.Look());
+    private ClusterSnapshot snapshot(Host host) {
+        Reply reply = sim.command(host, new CassandraCommand.GetSnapshot());
         sim.runFor(Duration.ofMillis(1));
-        return (Picture) reply.result();
+        return (ClusterSnapshot) reply.result();
     }
 
     private long countUp(Host host) {
-        return look(host).endpoints().stream()
-                .filter(each -> each.liveness() == Liveness.UP)
+        return snapshot(host).endpoints().stream()
+                .filter(endpoint -> endpoint.liveness() == Liveness.UP)
                 .count();
     }
 
-    /** When hosts found that a node is down, in seconds after {@code since}. */
+    /** Returns when each host marked the node down, in seconds after {@code since}. */
     private List<Double> detections(Host down, double since) {
         return events.stream()
-                .filter(each -> each.event instanceof CassandraEvent.Down
-                        && each.event.endpoint().equals(down.address()))
-                .map(each -> each.seconds - since)
+                .filter(published -> published.event instanceof CassandraEvent.Down
+                        && published.event.endpoint().equals(down.address()))
+                .map(published -> published.seconds - since)
                 .toList();
     }
 
     /**
-     * Real rings of three need 18.1 to 18.4 s: 18.4 times the mean interval of heartbeats, which grows with the ring.
-     * The last heartbeat may have arrived some seconds before the member died. Over a thousand seeds keep these bounds.
+     * A real three-node ring takes 18.1 to 18.4 s: 18.4 mean heartbeat intervals, which grow with the ring. The last
+     * heartbeat may have arrived a few seconds before the crash. These bounds held for over a thousand seeds.
      */
     @ParameterizedTest(name = "{0} members: {1} to {2} s")
     @CsvSource({"3, 17, 25", "10, 15, 30"})
-    void aDeadMemberIsDetectedInTheTimeThatCassandraTakes(int members, double least, double most) {
+    void aDeadMemberIsDetectedInTheTimeThatCassandraTakes(int members, double minSeconds, double maxSeconds) {
         start(members);
         sim.runFor(Duration.ofSeconds(120));
-        for (Host each : sim.hosts()) assertThat(countUp(each)).isEqualTo(members - 1);
-        assertThat(events).noneMatch(each -> each.event instanceof CassandraEvent.Down);
+        for (Host host : sim.hosts()) assertThat(countUp(host)).isEqualTo(members - 1);
+        assertThat(events).noneMatch(entry -> entry.event instanceof CassandraEvent.Down);
         Host victim = sim.hosts().getLast();
         double killed = sim.nowNanos() / 1e9;
         sim.powerOff(victim);
         sim.runFor(Duration.ofSeconds(60));
         assertThat(detections(victim, killed))
                 .hasSize(members - 1)
-                .allSatisfy(each -> assertThat(each).isBetween(least, most));
+                .allSatisfy(seconds -> assertThat(seconds).isBetween(minSeconds, maxSeconds));
         sim.restart(victim);
         sim.runFor(Duration.ofSeconds(10));
-        for (Host each : sim.hosts()) assertThat(countUp(each)).isEqualTo(members - 1);
+        for (Host host : sim.hosts()) assertThat(countUp(host)).isEqualTo(members - 1);
     }
 
     @Test
-    void aSilentObserverSeesAllAndNobodySeesIt() {
+    void aPassiveObserverSeesAllNodesAndStaysInvisible() {
         start(10);
         sim.runFor(Duration.ofSeconds(20));
         Host observer = observe(false);
         sim.runFor(Duration.ofSeconds(3));
-        Picture picture = look(observer);
-        assertThat(picture.settled()).isTrue();
-        assertThat(picture.endpoints())
+        ClusterSnapshot snapshot = snapshot(observer);
+        assertThat(snapshot.complete()).isTrue();
+        assertThat(snapshot.endpoints())
                 .hasSize(10)
-                .allSatisfy(each -> assertThat(each.liveness()).isEqualTo(Liveness.UP));
-        assertThat(picture.views()).hasSize(10).allSatisfy(each -> {
-            assertThat(each.trouble()).isNull();
-            assertThat(each.down()).isEmpty();
-            assertThat(each.missing()).isEmpty();
+                .allSatisfy(entry -> assertThat(entry.liveness()).isEqualTo(Liveness.UP));
+        assertThat(snapshot.views()).hasSize(10).allSatisfy(entry -> {
+            assertThat(entry.failure()).isNull();
+            assertThat(entry.down()).isEmpty();
+            assertThat(entry.missing()).isEmpty();
         });
         sim.runFor(Duration.ofSeconds(60));
         Host victim = sim.hosts().get(4);
@@ -124,23 +124,23 @@ class SimulatorTest {
         sim.crash(victim);
         sim.runFor(Duration.ofSeconds(60));
         assertThat(detections(victim, killed)).hasSize(10);
-        assertThat(look(observer).views())
-                .filteredOn(each -> each.trouble() == null)
+        assertThat(snapshot(observer).views())
+                .filteredOn(entry -> entry.failure() == null)
                 .hasSize(9)
-                .allSatisfy(each -> assertThat(each.down()).containsExactly(victim.address()));
+                .allSatisfy(entry -> assertThat(entry.down()).containsExactly(victim.address()));
         sim.restart(victim);
         sim.runFor(Duration.ofSeconds(10));
         assertThat(countUp(observer)).isEqualTo(10);
         assertThat(events)
-                .filteredOn(each -> each.host == observer.index())
-                .anyMatch(each -> each.event instanceof CassandraEvent.Restarted);
-        assertThat(events).noneMatch(each -> each.event.endpoint().equals(observer.address()));
-        assertThat(look(observer).refused()).isZero();
+                .filteredOn(entry -> entry.host == observer.index())
+                .anyMatch(entry -> entry.event instanceof CassandraEvent.Restarted);
+        assertThat(events).noneMatch(entry -> entry.event.endpoint().equals(observer.address()));
+        assertThat(snapshot(observer).rejected()).isZero();
     }
 
-    /** Nodes write a warning into their logs when an answer is larger than 64 KiB. */
+    /** Nodes log a warning for a response larger than 64 KiB. */
     @Test
-    void inALargeRingTheObserverSeldomAsksForEverything() {
+    void fullSyncsAreRareInALargeRing() {
         values = Map.of(
                 ApplicationState.STATUS_WITH_PORT, "NORMAL,1", ApplicationState.SSTABLE_VERSIONS, "x".repeat(5_000));
         start(25);
@@ -155,8 +155,8 @@ class SimulatorTest {
         });
         sim.runFor(Duration.ofSeconds(60));
         assertThat(countUp(observer)).isEqualTo(25);
-        assertThat(look(observer).views()).hasSize(25);
-        // Everything once, the state of the node itself with each answer, and all heartbeats.
+        assertThat(snapshot(observer).views()).hasSize(25);
+        // The full state once, the responder's own state in each ACK, and all heartbeats.
         assertThat(received).isBetween(125_000L, 700_000L);
     }
 
@@ -166,14 +166,14 @@ class SimulatorTest {
         sim.runFor(Duration.ofSeconds(20));
         Host observer = observe(true);
         sim.runFor(Duration.ofSeconds(30));
-        for (Host each : sim.hosts()) assertThat(countUp(each)).isEqualTo(5);
-        assertThat(events).noneMatch(each -> each.event instanceof CassandraEvent.Restarted);
-        assertThat(look(sim.hosts().getFirst()).endpoints())
-                .filteredOn(each -> each.address().equals(observer.address()))
+        for (Host host : sim.hosts()) assertThat(countUp(host)).isEqualTo(5);
+        assertThat(events).noneMatch(entry -> entry.event instanceof CassandraEvent.Restarted);
+        assertThat(snapshot(sim.hosts().getFirst()).endpoints())
+                .filteredOn(entry -> entry.address().equals(observer.address()))
                 .singleElement()
-                .satisfies(each -> {
-                    assertThat(each.release()).isEqualTo("5.0.9");
-                    assertThat(each.status()).isEmpty();
+                .satisfies(entry -> {
+                    assertThat(entry.release()).isEqualTo("5.0.9");
+                    assertThat(entry.status()).isEmpty();
                 });
     }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares tokens and replicas with those that Cassandra's own classes have printed. */
+/** Compares tokens and replicas with the output of Cassandra's own classes. */
 class TokenRingTest {
     @Test
     void keysHaveTheTokensOfCassandra() {
@@ -34,12 +34,12 @@ class TokenRingTest {
         }
     }
 
-    static Endpoint endpoint(String address, String center, String rack, int generation, long... tokens) {
+    static Endpoint endpoint(String address, String dataCenter, String rack, int generation, long... tokens) {
         ByteBuffer bytes = ByteBuffer.allocate(12 * tokens.length + 4);
         for (long token : tokens) bytes.putInt(8).putLong(token);
         Map<ApplicationState, String> values = Map.of(
                 ApplicationState.DC,
-                center,
+                dataCenter,
                 ApplicationState.RACK,
                 rack,
                 ApplicationState.STATUS_WITH_PORT,
@@ -48,12 +48,12 @@ class TokenRingTest {
                 new String(bytes.array(), StandardCharsets.ISO_8859_1));
         TreeMap<Integer, VersionedValue> state = new TreeMap<>();
         values.forEach((key, value) -> state.put(key.ordinal(), new VersionedValue(value, 1)));
-        Address at = Address.parse(address, 7000);
-        return new Endpoint(at, new EndpointState(generation, 1, state), Liveness.UP, new Evidence(at, 0, ""), 0);
+        Address parsed = Address.parse(address, 7000);
+        return new Endpoint(parsed, new EndpointState(generation, 1, state), Liveness.UP, new Evidence(parsed, 0, ""), 0);
     }
 
-    private static String last(List<Address> replicas) {
-        return replicas.stream().map(each -> "" + (each.low() & 255)).collect(Collectors.joining(","));
+    private static String lastOctets(List<Address> replicas) {
+        return replicas.stream().map(replica -> "" + (replica.low() & 255)).collect(Collectors.joining(","));
     }
 
     @Test
@@ -70,7 +70,7 @@ class TokenRingTest {
                                     .replace("}", "")
                                     .split(", "))
                             .collect(Collectors.toMap(
-                                    each -> each.split("=")[0], each -> Integer.parseInt(each.split("=")[1])));
+                                    pair -> pair.split("=")[0], pair -> Integer.parseInt(pair.split("=")[1])));
                 }
                 case "node" ->
                     nodes.add(endpoint(
@@ -84,8 +84,8 @@ class TokenRingTest {
                 case "key" -> {
                     TokenRing ring = new TokenRing(nodes);
                     BigInteger token = new BigInteger(words[1]);
-                    assertThat("nts=" + last(ring.replicas(token, factors))).isEqualTo(words[2]);
-                    assertThat("simple2=" + last(ring.replicas(token, 2))).isEqualTo(words[3]);
+                    assertThat("nts=" + lastOctets(ring.replicas(token, factors))).isEqualTo(words[2]);
+                    assertThat("simple2=" + lastOctets(ring.replicas(token, 2))).isEqualTo(words[3]);
                     compared++;
                 }
                 default -> {}
@@ -98,7 +98,7 @@ class TokenRingTest {
     void aTokenClaimedTwiceBelongsToTheNodeThatWasStartedLast() {
         TokenRing ring = new TokenRing(
                 List.of(endpoint("10.0.0.1", "dc", "r", 5, 100), endpoint("10.0.0.2", "dc", "r", 6, 100, 200)));
-        assertThat(last(ring.replicas(BigInteger.valueOf(50), 1))).isEqualTo("2");
-        assertThat(ring.disputed()).containsOnlyKeys(BigInteger.valueOf(100));
+        assertThat(lastOctets(ring.replicas(BigInteger.valueOf(50), 1))).isEqualTo("2");
+        assertThat(ring.tokenCollisions()).containsOnlyKeys(BigInteger.valueOf(100));
     }
 }

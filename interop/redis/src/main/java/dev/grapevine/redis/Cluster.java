@@ -10,31 +10,31 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The table of nodes, and the epochs. */
+/** The node table and the epochs. */
 final class Cluster {
-    private static final int MOST_NODES = 10_000; // Redis advises a thousand at most
-    private static final int MOST_HANDSHAKES = 256;
-    private static final long BAN_MILLIS = 60_000;
+    private static final int MAX_NODES = 10_000; // Redis recommends at most 1,000
+    private static final int MAX_HANDSHAKES = 256;
+    private static final long BLACKLIST_MILLIS = 60_000;
 
     final ClusterNode self;
     long currentEpoch;
-    long votedEpoch; // the last one in which this node gave its vote
-    boolean isChanged; // since the table was last stored
+    long lastVoteEpoch; // the last epoch in which this node voted
+    boolean dirty; // since the table was last saved
     private final Map<String, ClusterNode> nodes = new LinkedHashMap<>();
     private final Collection<ClusterNode> view = Collections.unmodifiableCollection(nodes.values());
-    private final Map<String, Long> banned = new LinkedHashMap<>(); // forgotten ids, and until when
+    private final Map<String, Long> blacklist = new LinkedHashMap<>(); // forgotten ids and their expiry
 
     Cluster(ClusterNode self) {
         this.self = self;
         nodes.put(self.id, self);
     }
 
-    /** All nodes, this one first. */
+    /** Returns all nodes, the local one first. */
     Collection<ClusterNode> nodes() {
         return view;
     }
 
-    /** All but this one; may be changed meanwhile. */
+    /** Returns a copy of the node list without the local node. */
     List<ClusterNode> others() {
         List<ClusterNode> others = new ArrayList<>(nodes.values());
         others.remove(self);
@@ -46,42 +46,42 @@ final class Cluster {
         return nodes.get(id);
     }
 
-    /** The node is at this address. Who was there before is no longer called by it. */
-    void place(ClusterNode node, Address bus) {
-        for (ClusterNode each : nodes.values())
-            if (each != node && each.is(Flags.NOADDR) && bus.equals(each.bus)) each.bus = null;
+    /** Sets a node's address, and clears it from any NOADDR node that had it before. */
+    void setAddress(ClusterNode node, Address bus) {
+        for (ClusterNode member : nodes.values())
+            if (member != node && member.is(Flags.NOADDR) && bus.equals(member.bus)) member.bus = null;
         node.bus = bus;
     }
 
-    /** By id or name; null if there is none. */
+    /** Finds a node by id or name; returns null if there is none. */
     @Nullable
-    ClusterNode named(String text) {
+    ClusterNode findByIdOrName(String text) {
         ClusterNode node = nodes.get(text);
         if (node != null) return node;
-        for (ClusterNode each : nodes.values()) if (each.name().equals(text)) return each;
+        for (ClusterNode member : nodes.values()) if (member.name().equals(text)) return member;
         return null;
     }
 
     boolean isFull() {
-        return nodes.size() >= MOST_NODES;
+        return nodes.size() >= MAX_NODES;
     }
 
-    /** Whether strangers have to wait until others have become members or were dropped. */
-    boolean isBusy() {
+    /** Returns whether the limit on concurrent handshakes is reached. */
+    boolean hasTooManyHandshakes() {
         int handshakes = 0;
-        for (ClusterNode each : nodes.values()) if (each.is(Flags.HANDSHAKE)) handshakes++;
-        return handshakes >= MOST_HANDSHAKES;
+        for (ClusterNode member : nodes.values()) if (member.is(Flags.HANDSHAKE)) handshakes++;
+        return handshakes >= MAX_HANDSHAKES;
     }
 
-    /** Whether this node has a cluster, be it connected or not. */
+    /** Returns whether this node belongs to a cluster, connected or not. */
     boolean isJoined() {
-        for (ClusterNode each : nodes.values()) if (each != self && !each.is(Flags.HANDSHAKE)) return true;
+        for (ClusterNode member : nodes.values()) if (member != self && !member.is(Flags.HANDSHAKE)) return true;
         return false;
     }
 
     void add(ClusterNode node) {
         nodes.put(node.id, node);
-        isChanged = true;
+        dirty = true;
     }
 
     void rename(ClusterNode node, String id) {
@@ -92,27 +92,27 @@ final class Cluster {
 
     void remove(ClusterNode node) {
         nodes.remove(node.id);
-        for (ClusterNode each : nodes.values()) {
-            each.doubts.remove(node.id);
-            if (each.master == node) each.master = null;
+        for (ClusterNode member : nodes.values()) {
+            member.failureReports.remove(node.id);
+            if (member.master == node) member.master = null;
         }
-        isChanged = true;
+        dirty = true;
     }
 
-    /** Gossip must not bring the node back for a while: others may not have forgotten it yet. */
-    void ban(String id, long seconds, long now) {
-        banned.values().removeIf(until -> until <= now);
-        if (banned.size() < MOST_NODES) banned.put(id, now + Math.min(seconds * 1000, BAN_MILLIS * 60));
+    /** Blacklists an id, so that gossip from nodes that have not forgotten it yet cannot add it again. */
+    void addToBlacklist(String id, long seconds, long now) {
+        blacklist.values().removeIf(until -> until <= now);
+        if (blacklist.size() < MAX_NODES) blacklist.put(id, now + Math.min(seconds * 1000, BLACKLIST_MILLIS * 60));
     }
 
-    boolean isBanned(String id, long now) {
-        return banned.getOrDefault(id, 0L) > now;
+    boolean isBlacklisted(String id, long now) {
+        return blacklist.getOrDefault(id, 0L) > now;
     }
 
-    /** Masters with slots, those that failed included. */
+    /** Returns the number of masters with slots, including failed ones. */
     int size() {
         int size = 0;
-        for (ClusterNode each : nodes.values()) if (each.isVoting()) size++;
+        for (ClusterNode member : nodes.values()) if (member.isVoting()) size++;
         return size;
     }
 
@@ -120,36 +120,36 @@ final class Cluster {
         return size() / 2 + 1;
     }
 
-    /** The node is a replica now; of nobody yet if the master is null. */
-    void follow(ClusterNode node, @Nullable ClusterNode master) {
+    /** Makes the node a replica; {@code master} is null if it is not known yet. */
+    void setReplicaOf(ClusterNode node, @Nullable ClusterNode master) {
         node.flags = node.flags & ~(Flags.MASTER | Flags.MIGRATE_TO) | Flags.REPLICA;
-        leave(node);
+        detachFromMaster(node);
         node.master = master;
         if (master != null) master.set(Flags.MIGRATE_TO);
-        isChanged = true;
+        dirty = true;
     }
 
-    /** A replica has become a master, which should have replicas of its own. */
-    void lead(ClusterNode node) {
+    /** Promotes a replica to master and marks it as a target for replica migration. */
+    void setMaster(ClusterNode node) {
         node.flags = node.flags & ~Flags.REPLICA | Flags.MASTER | Flags.MIGRATE_TO;
-        leave(node);
-        isChanged = true;
+        detachFromMaster(node);
+        dirty = true;
     }
 
-    private void leave(ClusterNode replica) {
+    private void detachFromMaster(ClusterNode replica) {
         ClusterNode master = replica.master;
         replica.master = null;
         if (master != null && replicasOf(master).isEmpty()) master.clear(Flags.MIGRATE_TO);
     }
 
     boolean hasReplicas() {
-        for (ClusterNode each : nodes.values()) if (each.master != null) return true;
+        for (ClusterNode member : nodes.values()) if (member.master != null) return true;
         return false;
     }
 
     List<ClusterNode> replicasOf(ClusterNode master) {
         List<ClusterNode> replicas = new ArrayList<>();
-        for (ClusterNode each : nodes.values()) if (each.master == master) replicas.add(each);
+        for (ClusterNode member : nodes.values()) if (member.master == master) replicas.add(member);
         return replicas;
     }
 }

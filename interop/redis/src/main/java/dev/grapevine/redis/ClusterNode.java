@@ -7,22 +7,24 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A node as this one knows it. All times are those of {@link Context#now}; 0 means never. */
+/** The local view of a cluster node. Times are on the clock of {@link RedisContext#now}; 0 means never. */
 final class ClusterNode {
     /**
-     * Another node's doubt.
+     * Another node's failure report.
      *
-     * @param since when we first learned of it
-     * @param at when we last did
-     * @param flags {@link Flags#PFAIL} or {@link Flags#FAIL}; 0 if the other one only waits for an answer
-     * @param waitsSince when it sent the ping that has no answer
+     * @param since when it was first received
+     * @param updatedAt when it was last received
+     * @param flags {@link Flags#PFAIL} or {@link Flags#FAIL}; 0 if the reporter is only waiting for a pong
+     * @param pingSentAt when the reporter sent its unanswered ping
      */
-    record Doubt(long since, long at, int flags, long waitsSince) {}
+    record FailureReport(long since, long updatedAt, int flags, long pingSentAt) {}
 
     String id;
     int flags;
 
-    /** Where its bus listens, or did before {@link Flags#NOADDR} was set; null if unknown, or if another node is there. */
+    /**
+     * The bus address, or the last one if {@link Flags#NOADDR} is set; null if unknown or taken over by another node.
+     */
     @Nullable
     Address bus;
 
@@ -33,25 +35,25 @@ final class ClusterNode {
     boolean announcesShard;
     long configEpoch;
     long offset;
-    final BitSet slots = new BitSet(); // those that it owns in our view; only Claims changes them
+    final BitSet slots = new BitSet(); // only SlotOwnership modifies this
 
     @Nullable
     ClusterNode master;
 
-    boolean isToMeet;
-    boolean isPaused; // for a replica that takes over
-    long orphanedAt; // as a master, when its last replica had gone
+    boolean needsMeet;
+    boolean isPaused; // for a manual failover
+    long orphanedAt; // when this master lost its last replica
     final long createdAt;
     long pingSent;
     long pongReceived;
     long dataReceived;
     long pingReceived;
-    long mentionedAt; // by another node
-    boolean seesDown; // it believes that the cluster does not work
+    long mentionedAt; // in another node's gossip
+    boolean reportsClusterDown; // its header reports the cluster as down
     long failedAt;
     long votedAt;
     long connectAt;
-    int staleSlots; // that it claims, and that have a newer owner
+    int staleSlots; // claimed slots that have a newer owner
     long staleSince;
 
     @Nullable
@@ -60,7 +62,7 @@ final class ClusterNode {
     @Nullable
     Link inbound;
 
-    final Map<String, Doubt> doubts = new LinkedHashMap<>(); // by the id of the node that doubts
+    final Map<String, FailureReport> failureReports = new LinkedHashMap<>(); // by reporter id
 
     ClusterNode(String id, int flags, long now) {
         this.id = id;
@@ -84,21 +86,21 @@ final class ClusterNode {
         return is(Flags.MASTER);
     }
 
-    /** Whether it takes part in decisions: a master with slots. */
+    /** Returns whether the node counts toward the quorum: a master with slots. */
     boolean isVoting() {
         return isMaster() && !slots.isEmpty();
     }
 
-    /** Whether it has data. Observers and nodes that are still empty have none. */
+    /** Returns whether the node holds data, unlike observers and empty masters. */
     boolean isServing() {
         return !slots.isEmpty() || is(Flags.REPLICA);
     }
 
-    boolean isLinked() {
+    boolean isConnected() {
         return outbound != null && outbound.isUp;
     }
 
-    /** For people: {@code 10.0.0.5:6379}. Only this node itself may not know its address. */
+    /** Returns the display name, such as {@code 10.0.0.5:6379}. */
     String name() {
         if (bus == null) return id;
         return bus.isWildcard() ? "this node" : bus.withPort(port).toString();

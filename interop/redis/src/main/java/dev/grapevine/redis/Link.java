@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.redis.bus.Framer;
 import org.jspecify.annotations.Nullable;
 
-/** One connection. Each pair of nodes has two: a node sends its own messages on the one that it has opened. */
+/** A bus connection. Each pair of nodes has two; a node sends its requests on the one it opened. */
 final class Link {
     final long stream;
     final Address peer;
@@ -23,7 +23,7 @@ final class Link {
         this.receivedAt = now;
     }
 
-    boolean isOurs() {
+    boolean isOutbound() {
         return stream > 0;
     }
 }

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The table of nodes as text: Redis' file nodes.conf, whose lines are also those of {@code CLUSTER NODES}. */
+/** Reads and writes the node table in the format of nodes.conf and {@code CLUSTER NODES}. */
 final class NodesConf {
     private static final int FIELDS = 8;
     private static final int BUS_OFFSET = 10_000;
@@ -16,63 +16,63 @@ final class NodesConf {
 
     private NodesConf() {}
 
-    static String text(Context context) {
+    static String text(RedisContext context) {
         Cluster cluster = context.cluster;
         return lines(context, true) + "vars currentEpoch " + cluster.currentEpoch + " lastVoteEpoch "
-                + cluster.votedEpoch + "\n";
+                + cluster.lastVoteEpoch + "\n";
     }
 
-    /** @param isStored whether the shards are part of it */
-    static String lines(Context context, boolean isStored) {
+    /** Returns one line per node; {@code withShards} adds the shard ids, as in the file. */
+    static String lines(RedisContext context, boolean withShards) {
         StringBuilder text = new StringBuilder();
-        for (ClusterNode each : context.cluster.nodes()) {
-            if (each.is(Flags.HANDSHAKE)) continue;
-            boolean isSelf = each == context.cluster.self;
-            Address bus = each.is(Flags.NOADDR) ? null : each.bus;
-            text.append(each.id)
+        for (ClusterNode node : context.cluster.nodes()) {
+            if (node.is(Flags.HANDSHAKE)) continue;
+            boolean isSelf = node == context.cluster.self;
+            Address bus = node.is(Flags.NOADDR) ? null : node.bus;
+            text.append(node.id)
                     .append(' ')
                     .append(bus == null || bus.isWildcard() ? "" : bus.host())
                     .append(':')
-                    .append(bus == null ? 0 : each.port)
+                    .append(bus == null ? 0 : node.port)
                     .append('@')
                     .append(bus == null ? 0 : bus.port());
-            boolean hasShard = isStored && !each.shard.isEmpty();
-            if (hasShard || !each.hostname.isEmpty()) text.append(',').append(each.hostname);
-            if (hasShard) text.append(SHARD).append(each.shard);
+            boolean hasShard = withShards && !node.shard.isEmpty();
+            if (hasShard || !node.hostname.isEmpty()) text.append(',').append(node.hostname);
+            if (hasShard) text.append(SHARD).append(node.shard);
             text.append(' ')
-                    .append(Flags.text(each.flags))
+                    .append(Flags.text(node.flags))
                     .append(' ')
-                    .append(each.master == null ? "-" : each.master.id)
+                    .append(node.master == null ? "-" : node.master.id)
                     .append(' ')
-                    .append(context.wall(each.pingSent))
+                    .append(context.toEpochMillis(node.pingSent))
                     .append(' ')
-                    .append(context.wall(each.pongReceived))
+                    .append(context.toEpochMillis(node.pongReceived))
                     .append(' ')
-                    .append(each.configEpoch)
-                    .append(isSelf || each.isLinked() ? " connected" : " disconnected");
-            if (!each.slots.isEmpty()) text.append(' ').append(Slots.text(each.slots));
+                    .append(node.configEpoch)
+                    .append(isSelf || node.isConnected() ? " connected" : " disconnected");
+            if (!node.slots.isEmpty()) text.append(' ').append(Slots.text(node.slots));
             text.append('\n');
         }
         return text.toString();
     }
 
     /**
-     * Fills the table of a new node.
+     * Loads the table of a new node.
      *
-     * @throws IllegalArgumentException if the text is no nodes.conf, or that of another node
+     * @throws IllegalArgumentException if the text is not a valid nodes.conf, or belongs to another node
      */
-    static void read(String text, Context context) {
+    static void read(String text, RedisContext context) {
         Cluster cluster = context.cluster;
         Map<ClusterNode, String> masters = new LinkedHashMap<>();
         Map<ClusterNode, BitSet> slots = new LinkedHashMap<>();
-        for (String line : text.lines().filter(each -> !each.isBlank()).toList()) {
+        for (String line : text.lines().filter(candidate -> !candidate.isBlank()).toList()) {
             List<String> fields = new ArrayList<>(List.of(line.split(" ")));
             if (fields.getFirst().equals("vars")) {
                 cluster.currentEpoch = Long.parseLong(fields.get(fields.indexOf("currentEpoch") + 1));
-                cluster.votedEpoch = Long.parseLong(fields.get(fields.indexOf("lastVoteEpoch") + 1));
+                cluster.lastVoteEpoch = Long.parseLong(fields.get(fields.indexOf("lastVoteEpoch") + 1));
                 continue;
             }
-            if (fields.size() < FIELDS) throw new IllegalArgumentException("no line of nodes.conf: " + line);
+            if (fields.size() < FIELDS) throw new IllegalArgumentException("invalid line in nodes.conf: " + line);
             int flags = Flags.parse(fields.get(2));
             boolean isSelf = (flags & Flags.MYSELF) != 0;
             ClusterNode node = isSelf ? cluster.self : new ClusterNode(fields.getFirst(), flags, context.now());
@@ -89,14 +89,14 @@ final class NodesConf {
             else node.configEpoch = Long.parseLong(fields.get(6));
             BitSet owned = new BitSet();
             for (String range : fields.subList(FIELDS, fields.size()))
-                if (!range.startsWith("[")) Slots.add(range, owned); // one in brackets is on its way
+                if (!range.startsWith("[")) Slots.add(range, owned); // brackets mark a migration in progress
             slots.put(node, owned);
             if (!isSelf) cluster.add(node);
         }
-        masters.forEach((node, master) -> cluster.follow(node, cluster.find(master)));
-        slots.forEach((node, owned) -> context.claims.claim(node, owned, node.configEpoch));
-        for (ClusterNode each : cluster.nodes())
-            cluster.currentEpoch = Math.max(cluster.currentEpoch, each.configEpoch);
+        masters.forEach((node, master) -> cluster.setReplicaOf(node, cluster.find(master)));
+        slots.forEach((node, owned) -> context.slots.claim(node, owned, node.configEpoch));
+        for (ClusterNode node : cluster.nodes())
+            cluster.currentEpoch = Math.max(cluster.currentEpoch, node.configEpoch);
     }
 
     private static void address(ClusterNode node, String text) {

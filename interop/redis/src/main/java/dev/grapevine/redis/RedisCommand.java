@@ -5,71 +5,66 @@ import dev.grapevine.core.Command;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** A request of the application to a {@link RedisMachine}. The Javadoc of each names the type of its answer. */
+/** A command for a {@link RedisMachine}. The Javadoc of each command names its result type. */
 public sealed interface RedisCommand extends Command {
-    /** The answer to a command without a result. */
+    /** The result of a command that returns no value. */
     enum Done {
         /** The command succeeded. */
         DONE
     }
 
-    /**
-     * Asks the node whose bus listens there to accept this one. Answered with {@link Done} at once; the nodes know each
-     * other some moments later.
-     */
+    /** Sends MEET to a bus address. Returns {@link Done} immediately; the handshake completes later. */
     record Meet(Address bus) implements RedisCommand {}
 
-    /** Removes a node from this node's table, and refuses it for a minute. Answered with {@link Done}. */
+    /** Removes a node from the local table and blacklists it for a minute. Returns {@link Done}. */
     record Forget(String id) implements RedisCommand {}
 
-    /** All nodes, this one first. Answered with a list of {@link RedisMember}s. */
+    /** Returns a list of all {@link RedisMember}s, the local node first. */
     record Members() implements RedisCommand {}
 
-    /** The master of a slot. Answered with an {@link java.util.Optional} of {@link RedisMember}. */
+    /** Returns the master of a slot as an {@link java.util.Optional} of {@link RedisMember}. */
     record OwnerOf(int slot) implements RedisCommand {}
 
-    /** What an operator should look at. Answered with a list of sentences. */
-    record Remarks() implements RedisCommand {}
+    /** Returns a list of warnings for an operator. */
+    record Warnings() implements RedisCommand {}
 
     /**
-     * Why a node has its status. Answered with a list of {@link RedisEvent.Happened}, oldest first.
+     * Returns the {@link RedisEvent.ClusterEvent} history of a node, oldest first.
      *
      * @param node its name or id
      */
     record Why(String node) implements RedisCommand {}
 
-    /** How many messages this node has sent, received and refused. Answered with a map from names to numbers. */
-    record Counts() implements RedisCommand {}
+    /** Returns the counters of sent, received and rejected messages, as a map by name. */
+    record Metrics() implements RedisCommand {}
 
-    /** Gives a message to the subscribers at all nodes. Answered with {@link Done}; no node confirms it. */
+    /** Publishes a message to the subscribers on all nodes, without acknowledgement. Returns {@link Done}. */
     record Publish(ByteBuffer channel, ByteBuffer message) implements RedisCommand {}
 
     /**
-     * A command of a client of Redis. Answered with a text in RESP, each character a byte; empty if the client must get
-     * no answer.
+     * Handles a Redis client command. Returns the RESP reply with one char per byte, or an empty string for no reply.
      *
-     * @param words each character a byte
-     * @param isThree whether the client speaks version 3 of the protocol
+     * @param arguments the arguments, with one char per byte
+     * @param resp3 whether the client uses RESP3
      */
-    record Client(List<String> words, boolean isThree) implements RedisCommand {}
+    record Client(List<String> arguments, boolean resp3) implements RedisCommand {}
 
-    // For members that are no observers.
+    // The remaining commands are not available to observers.
 
-    /** Takes slots that nobody owns. Answered with {@link Done}. */
+    /** Claims unassigned slots. Returns {@link Done}. */
     record AddSlots(int first, int last) implements RedisCommand {}
 
-    /** Becomes a replica of a master. Refused if this node owns slots. Answered with {@link Done}. */
+    /** Becomes a replica of a master. Returns {@link Done}, or fails if this node owns slots. */
     record Replicate(String master) implements RedisCommand {}
 
     /**
-     * How much of the data this node has. The replica with the highest number goes first when a master fails. Answered
-     * with {@link Done}.
+     * Sets the replication offset; the replica with the highest one goes first in an election. Returns {@link Done}.
      */
     record SetOffset(long offset) implements RedisCommand {}
 
     /**
-     * As a replica, takes over from the master although it works. The master takes no writes until this node has all its
-     * data, for five seconds at most; one that cannot be reached is not asked. Answered with {@link Done} at once.
+     * Starts a manual failover on a replica. A reachable master pauses writes until this node has caught up, for at
+     * most five seconds. Returns {@link Done} immediately.
      */
-    record TakeOver() implements RedisCommand {}
+    record Failover() implements RedisCommand {}
 }

@@ -5,64 +5,64 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 
-/** An event that a {@link RedisMachine} reports to its application. */
+/** An event that a {@link RedisMachine} publishes to the application. */
 public sealed interface RedisEvent extends Event {
-    /** What can happen in a cluster. */
+    /** The types of cluster events. */
     enum Kind {
         /** A member has pinged this node, so the cluster has accepted it. */
         ACCEPTED,
-        /** A node was met, or another one named it. */
+        /** A node completed a handshake or appeared in gossip. */
         JOINED,
-        /** An operator removed the node, or nobody knows it any more. */
+        /** An operator removed the node, or it no longer appears in gossip. */
         FORGOTTEN,
-        /** A node gets no answer from another one. */
+        /** A node flagged another as PFAIL. */
         SUSPECTED,
-        /** The node answers again, before a majority gave it up. */
+        /** The node responded again before it was marked as failed. */
         CLEARED,
-        /** A majority of the masters has given the node up. */
+        /** A majority of the masters marked the node as failed. */
         FAILED,
-        /** A node that had failed answers again. */
-        RETURNED,
-        /** Another node answers where this one was. */
+        /** A failed node is reachable again. */
+        RECOVERED,
+        /** A different node responds at this node's address. */
         REPLACED,
-        MOVED,
-        /** A master takes no writes for ten seconds, or until it is a replica: one takes over without loss. */
+        ADDRESS_CHANGED,
+        /** A master paused writes for a manual failover, for ten seconds or until it becomes a replica. */
         PAUSED,
-        /** A replica asks the masters for their votes. */
-        VOTES_ASKED,
+        /** A replica requested the masters' votes. */
+        VOTES_REQUESTED,
         /** A replica has become a master. */
         PROMOTED,
-        /** A node has become a replica, has another master, or has none any more. */
-        FOLLOWS,
-        /** A node has taken slots from another one. */
-        SLOTS_TAKEN,
-        /** The number of slots without an owner that works has changed. */
+        /** A node became a replica, changed its master, or no longer has one. */
+        MASTER_CHANGED,
+        /** Slots moved from one node to another. */
+        SLOTS_MOVED,
+        /** The number of uncovered slots changed. */
         COVERAGE,
-        /** Two masters have the same epoch, so nobody can say whose claims are newer. One of them takes a new one. */
-        EPOCHS_COLLIDE,
-        /** The others no longer talk to this node: an operator has removed it. */
+        /** Two masters have the same config epoch, so their claims cannot be ordered. One of them takes a new epoch. */
+        EPOCH_COLLISION,
+        /** The other nodes no longer ping this one: an operator has removed it. */
         EVICTED;
 
-        /** For programs: {@code votes-asked}. */
-        public String word() {
+        /** Returns the name used in JSON output, such as {@code votes-requested}. */
+        public String label() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
     /**
-     * Something happened in the cluster.
+     * A change in the cluster.
      *
-     * @param epochMillis the wall clock of this node
-     * @param node the name of the node that it happened to, such as {@code 10.0.0.5:6379}
-     * @param sentence what happened
-     * @param evidence how this node knows, in sentences, oldest first
+     * @param epochMillis the local wall-clock time
+     * @param node the name of the affected node, such as {@code 10.0.0.5:6379}
+     * @param message a description of the change
+     * @param evidence the supporting observations, oldest first
      */
-    record Happened(long epochMillis, Kind kind, String node, String sentence, List<String> evidence)
+    record ClusterEvent(long epochMillis, Kind kind, String node, String message, List<String> evidence)
             implements RedisEvent {}
 
-    /** A client of some node has published a message. */
+    /** A client published a message on some node. */
     record Published(String from, boolean isSharded, ByteBuffer channel, ByteBuffer message) implements RedisEvent {}
 
-    /** The table of nodes has changed. Who keeps it can give it to the node's next {@link RedisMachine}. */
-    record Changed(String nodesConf) implements RedisEvent {}
+    /** The node table changed. Persist it and pass it to the {@link RedisMachine} after a restart. */
+    record ConfigChanged(String nodesConf) implements RedisEvent {}
 }

@@ -18,8 +18,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a Redis or Valkey cluster, as its bus sees it. It has no data. It takes {@link RedisCommand}s and publishes
- * {@link RedisEvent}s.
+ * A Redis or Valkey cluster node without data, as a {@link Machine} that implements the cluster bus. It accepts {@link
+ * RedisCommand}s and publishes {@link RedisEvent}s.
  */
 public final class RedisMachine implements Machine {
     private static final long TICK_NANOS = 100_000_000;
@@ -27,25 +27,25 @@ public final class RedisMachine implements Machine {
     static final int BUS_OFFSET = 10_000;
     private static final long FORGET_SECONDS = 60;
 
-    private final Context context;
-    private final Receiver receiver;
-    private final Clients clients;
-    private final Migration migration;
+    private final RedisContext context;
+    private final MessageHandler messages;
+    private final ClientCommandHandler clients;
+    private final ReplicaMigration migration;
     private boolean started;
     private long tickAtNanos;
     private int ticks;
 
     /**
-     * A node that has not started.
+     * Creates a node that has not started yet.
      *
-     * @param nodesConf what the last {@link RedisEvent.Changed} of the same node had; empty for a new node
-     * @throws IllegalArgumentException if that text belongs to another node or makes no sense
+     * @param nodesConf the node's last {@link RedisEvent.ConfigChanged}; empty for a new node
+     * @throws IllegalArgumentException if {@code nodesConf} is invalid or belongs to another node
      */
     public RedisMachine(RedisSettings settings, String nodesConf, RandomGenerator random) {
-        context = new Context(settings, random);
-        receiver = new Receiver(context);
-        clients = new Clients(context, this);
-        migration = new Migration(context);
+        context = new RedisContext(settings, random);
+        messages = new MessageHandler(context);
+        clients = new ClientCommandHandler(context, this);
+        migration = new ReplicaMigration(context);
         ClusterNode self = context.cluster.self;
         Address announced = Address.parse(settings.ip(), settings.busPort());
         self.bus = announced == null ? Address.ipv4(0, settings.busPort()) : announced;
@@ -60,12 +60,12 @@ public final class RedisMachine implements Machine {
     public void handle(Input input, long nowNanos, Effects effects) {
         context.begin(nowNanos, effects);
         if (input instanceof Input.WallClock(long epochMillis)) context.setWallClock(epochMillis);
-        else if (!started && input instanceof Input.Paused) return; // a slow start; the clock is not known yet
+        else if (!started && input instanceof Input.Paused) return; // slow startup; the wall clock is not known yet
         else if (!started) start();
         switch (input) {
             case Input.StreamAccepted(long stream, Address from) -> context.links.onAccepted(stream, from);
             case Input.StreamConnected(long stream) -> context.links.onConnected(stream);
-            case Input.StreamBytes(long stream, ByteBuffer bytes) -> receiver.onBytes(stream, bytes);
+            case Input.StreamBytes(long stream, ByteBuffer bytes) -> messages.onBytes(stream, bytes);
             case Input.StreamEnded(long stream) -> {
                 Link link = context.links.find(stream);
                 if (link != null) context.links.close(link);
@@ -73,13 +73,13 @@ public final class RedisMachine implements Machine {
             case Input.StreamClosed(long stream, CloseReason reason) -> context.links.onClosed(stream);
             case Input.CommandReceived(long id, RedisCommand command) -> onCommand(id, command);
             case Input.CommandReceived(long id, var other) ->
-                throw new IllegalArgumentException(other + " is no command of this machine");
+                throw new IllegalArgumentException("unsupported command: " + other);
             case Input.Paused(long lostNanos) -> context.detector.onPause(lostNanos / MILLI);
             case Input.Tick tick -> {}
             case Input.WallClock clock -> {}
-            case Input.Datagram unwanted -> {}
+            case Input.Datagram datagram -> {}
             case Input.StreamDrained drained -> {}
-            case Input.Resolved unasked -> {}
+            case Input.Resolved resolved -> {}
         }
         if (started && nowNanos >= tickAtNanos) tick(nowNanos);
     }
@@ -89,56 +89,56 @@ public final class RedisMachine implements Machine {
         return tickAtNanos;
     }
 
-    Context context() {
+    RedisContext context() {
         return context;
     }
 
     private void start() {
         started = true;
-        for (ClusterNode each : context.cluster.others()) each.dataReceived = each.mentionedAt = context.now();
+        for (ClusterNode node : context.cluster.others()) node.dataReceived = node.mentionedAt = context.now();
     }
 
     private void tick(long nowNanos) {
         tickAtNanos = nowNanos + TICK_NANOS;
         context.detector.tick();
-        context.handover.tick();
-        context.elections.tick();
-        if (context.cluster.isChanged) context.claims.check();
+        context.manualFailover.tick();
+        context.election.tick();
+        if (context.cluster.dirty) context.slots.updateClusterState();
         if (++ticks % 10 == 0) {
-            context.claims.tick();
+            context.slots.tick();
             migration.tick();
-            if (context.cluster.isChanged) context.store();
+            if (context.cluster.dirty) context.saveConfig();
         }
     }
 
     private void onCommand(long id, RedisCommand command) {
         Cluster cluster = context.cluster;
-        Object answer = RedisCommand.Done.DONE;
-        String refusal = null;
+        Object result = RedisCommand.Done.DONE;
+        String error = null;
         switch (command) {
             case RedisCommand.Meet(Address bus) -> meet(bus, Math.max(0, bus.port() - BUS_OFFSET));
-            case RedisCommand.Client(List<String> words, boolean isThree) -> answer = clients.answer(words, isThree);
-            case RedisCommand.Forget(String node) -> refusal = forget(node);
-            case RedisCommand.Members() -> answer = members();
+            case RedisCommand.Client(List<String> arguments, boolean resp3) -> result = clients.handle(arguments, resp3);
+            case RedisCommand.Forget(String node) -> error = forget(node);
+            case RedisCommand.Members() -> result = members();
             case RedisCommand.OwnerOf(int slot) ->
-                answer = Optional.ofNullable(context.claims.ownerOf(slot)).map(this::member);
-            case RedisCommand.Remarks() -> answer = remarks();
+                result = Optional.ofNullable(context.slots.ownerOf(slot)).map(this::member);
+            case RedisCommand.Warnings() -> result = warnings();
             case RedisCommand.Why(String name) -> {
-                ClusterNode node = cluster.named(name);
-                if (node == null) refusal = "the cluster has no node " + name;
-                else answer = context.journal.past(node);
+                ClusterNode node = cluster.findByIdOrName(name);
+                if (node == null) error = "the cluster has no node " + name;
+                else result = context.events.history(node);
             }
-            case RedisCommand.Counts() -> answer = Map.copyOf(context.counts);
+            case RedisCommand.Metrics() -> result = Map.copyOf(context.metrics);
             case RedisCommand.Publish(ByteBuffer channel, ByteBuffer message) -> publish(channel, message);
-            case RedisCommand.AddSlots(int first, int last) -> refusal = addSlots(first, last);
-            case RedisCommand.Replicate(String master) -> refusal = replicate(master);
+            case RedisCommand.AddSlots(int first, int last) -> error = addSlots(first, last);
+            case RedisCommand.Replicate(String master) -> error = replicate(master);
             case RedisCommand.SetOffset(long offset) -> cluster.self.offset = offset;
-            case RedisCommand.TakeOver() -> {
-                if (cluster.self.master == null) refusal = "this node is no replica";
-                else context.handover.begin(cluster.self.master);
+            case RedisCommand.Failover() -> {
+                if (cluster.self.master == null) error = "this node is not a replica";
+                else context.manualFailover.begin(cluster.self.master);
             }
         }
-        context.add(refusal == null ? new Effect.Complete(id, answer) : new Effect.Reject(id, refusal));
+        context.add(error == null ? new Effect.Complete(id, result) : new Effect.Reject(id, error));
     }
 
     void publish(ByteBuffer channel, ByteBuffer message) {
@@ -146,53 +146,53 @@ public final class RedisMachine implements Machine {
     }
 
     void meet(Address bus, int port) {
-        receiver.meet(bus, port, true);
+        messages.meet(bus, port, true);
     }
 
-    /** Returns why not; null if it is done. */
+    /** Forgets a node. Returns an error or null. */
     @Nullable
     String forget(String id) {
         ClusterNode node = context.cluster.find(id);
         if (node == null) return "Unknown node " + id;
         if (node == context.cluster.self) return "I tried hard but I can't forget myself...";
         if (node == context.cluster.self.master) return "Can't forget my master!";
-        context.gossips.forget(node, FORGET_SECONDS, "an operator has removed it here");
+        context.gossip.forget(node, FORGET_SECONDS, "removed by CLUSTER FORGET on this node");
         return null;
     }
 
     private @Nullable String addSlots(int first, int last) {
-        if (context.settings.isObserver()) return "an observer owns no slots";
+        if (context.settings.isObserver()) return "an observer cannot own slots";
         BitSet slots = new BitSet();
         Slots.add(first + "-" + last, slots);
         for (int slot = first; slot <= last; slot++)
-            if (context.claims.ownerOf(slot) != null) return "Slot " + slot + " is already busy";
-        context.claims.take(slots);
-        context.elections.announce();
+            if (context.slots.ownerOf(slot) != null) return "Slot " + slot + " is already busy";
+        context.slots.assignToSelf(slots);
+        context.election.broadcastConfig();
         return null;
     }
 
     private @Nullable String replicate(String id) {
         ClusterNode master = context.cluster.find(id);
         ClusterNode self = context.cluster.self;
-        if (context.settings.isObserver()) return "an observer replicates nobody";
-        if (master == null || master == self || !master.isMaster()) return id + " is no other master";
+        if (context.settings.isObserver()) return "an observer cannot be a replica";
+        if (master == null || master == self || !master.isMaster()) return id + " is not another master";
         if (!self.slots.isEmpty()) return "this node owns slots";
-        context.elections.follow(master);
+        context.election.replicate(master);
         return null;
     }
 
     private List<RedisMember> members() {
         return context.cluster.nodes().stream()
-                .filter(each -> !each.is(Flags.HANDSHAKE))
+                .filter(node -> !node.is(Flags.HANDSHAKE))
                 .map(this::member)
                 .toList();
     }
 
     private RedisMember member(ClusterNode node) {
-        Map<String, String> doubts = new LinkedHashMap<>();
-        node.doubts.forEach((id, doubt) -> {
-            ClusterNode by = context.cluster.find(id);
-            if (by != null && doubt.flags() != 0) doubts.put(by.name(), RedisMember.status(doubt.flags()));
+        Map<String, String> reports = new LinkedHashMap<>();
+        node.failureReports.forEach((id, report) -> {
+            ClusterNode reporter = context.cluster.find(id);
+            if (reporter != null && report.flags() != 0) reports.put(reporter.name(), RedisMember.status(report.flags()));
         });
         return new RedisMember(
                 node.id,
@@ -204,13 +204,13 @@ public final class RedisMachine implements Machine {
                 node.configEpoch,
                 Slots.text(node.slots),
                 node.offset,
-                node.isLinked() || node == context.cluster.self,
-                doubts);
+                node.isConnected() || node == context.cluster.self,
+                reports);
     }
 
-    private List<String> remarks() {
-        List<String> remarks = context.claims.remarks();
-        remarks.addAll(context.detector.remarks());
-        return remarks;
+    private List<String> warnings() {
+        List<String> warnings = context.slots.warnings();
+        warnings.addAll(context.detector.warnings());
+        return warnings;
     }
 }

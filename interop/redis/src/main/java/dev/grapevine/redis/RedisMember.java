@@ -4,15 +4,15 @@ import dev.grapevine.redis.bus.Flags;
 import java.util.Map;
 
 /**
- * A node of the cluster as one node sees it.
+ * One node's view of a cluster node.
  *
- * @param name its address for clients, {@code 10.0.0.5:6379}; its id if the address is unknown
+ * @param name its client address, such as {@code 10.0.0.5:6379}, or its id if the address is unknown
  * @param flags see {@link Flags}
  * @param master the name of a replica's master; empty for a master
- * @param slots those that it owns, {@code 0-5460 7000}
- * @param offset how much of the data it has
- * @param isLinked whether we are connected to it
- * @param doubts what other nodes say of it, by their names: {@code suspect} or {@code failed}
+ * @param slots the slots it owns, such as {@code 0-5460 7000}
+ * @param offset its replication offset
+ * @param isConnected whether the outbound link to it is up
+ * @param failureReports {@code suspect} or {@code failed}, by the name of the reporting node
  */
 public record RedisMember(
         String id,
@@ -24,9 +24,9 @@ public record RedisMember(
         long configEpoch,
         String slots,
         long offset,
-        boolean isLinked,
-        Map<String, String> doubts) {
-    /** {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. */
+        boolean isConnected,
+        Map<String, String> failureReports) {
+    /** Returns {@code alive}, {@code suspect}, {@code failed} or {@code unknown}. */
     public String status() {
         return status(flags);
     }

@@ -3,13 +3,13 @@ package dev.grapevine.redis;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
-/** Writes answers to clients in RESP, version 2 or 3. Each character is one byte. */
+/** Builds a RESP2 or RESP3 reply, with one char per byte. */
 final class Resp {
     private final StringBuilder text = new StringBuilder();
-    private final boolean isThree;
+    private final boolean resp3;
 
-    Resp(boolean isThree) {
-        this.isThree = isThree;
+    Resp(boolean resp3) {
+        this.resp3 = resp3;
     }
 
     Resp ok() {
@@ -28,42 +28,42 @@ final class Resp {
         return line(':', String.valueOf(value));
     }
 
-    Resp nothing() {
-        return isThree ? line('_', "") : line('$', "-1");
+    Resp nil() {
+        return resp3 ? line('_', "") : line('$', "-1");
     }
 
     Resp bulk(String value) {
-        return word(new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
+        return rawBulk(new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
     }
 
-    /** A word of a command, each character a byte. */
-    Resp word(String value) {
+    /** Writes a bulk string that already has one char per byte. */
+    Resp rawBulk(String value) {
         line('$', String.valueOf(value.length()));
         text.append(value).append("\r\n");
         return this;
     }
 
-    /** A text for people; clients of version 3 are told so. */
+    /** Writes a verbatim string in RESP3, or a bulk string in RESP2. */
     Resp verbatim(String value) {
-        if (!isThree) return bulk(value);
+        if (!resp3) return bulk(value);
         line('=', String.valueOf(value.length() + 4));
         text.append("txt:").append(value).append("\r\n");
         return this;
     }
 
-    /** The head of an array; its elements follow. */
+    /** Writes an array header; the elements must follow. */
     Resp array(int size) {
         return line('*', String.valueOf(size));
     }
 
-    /** The head of a map; names and values follow in turn. */
+    /** Writes a map header; the keys and values must follow. */
     Resp map(int size) {
-        return isThree ? line('%', String.valueOf(size)) : array(2 * size);
+        return resp3 ? line('%', String.valueOf(size)) : array(2 * size);
     }
 
     Resp bulks(Collection<String> values) {
         array(values.size());
-        for (String each : values) bulk(each);
+        for (String value : values) bulk(value);
         return this;
     }
 

@@ -3,7 +3,7 @@ package dev.grapevine.redis;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 
-/** The slots that keys belong to. Each slot has one master. */
+/** Maps keys to hash slots, and formats slot ranges. */
 public final class Slots {
     public static final int COUNT = 16_384;
 
@@ -20,14 +20,14 @@ public final class Slots {
 
     private Slots() {}
 
-    /** The slot of a key in UTF-8. */
+    /** Returns the slot of a UTF-8 key. */
     public static int of(String key) {
         return of(key.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * The slot of a key: CRC-16/XMODEM of the key modulo the number of slots. If the key has a part in braces, only
-     * the first such part counts, so that users can keep keys together.
+     * Returns the slot of a key: its CRC-16/XMODEM modulo the slot count. If the key has a hash tag in braces, only the
+     * first tag is hashed.
      */
     public static int of(byte[] key) {
         int from = indexOf(key, '{', 0);
@@ -44,7 +44,7 @@ public final class Slots {
         return -1;
     }
 
-    /** Ranges as {@code CLUSTER NODES} shows them: {@code 0-5460 7000}. */
+    /** Formats ranges as in {@code CLUSTER NODES}: {@code 0-5460 7000}. */
     static String text(BitSet slots) {
         StringBuilder text = new StringBuilder();
         for (int from = slots.nextSetBit(0); from >= 0; ) {
@@ -58,15 +58,15 @@ public final class Slots {
     }
 
     /**
-     * Adds a range: {@code 7000} or {@code 0-5460}.
+     * Adds a range such as {@code 7000} or {@code 0-5460}.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if it is invalid
      */
     static void add(String range, BitSet to) {
         String[] ends = range.split("-", 2);
         int from = Integer.parseInt(ends[0]);
         int last = Integer.parseInt(ends[ends.length - 1]);
-        if (from < 0 || last < from || last >= COUNT) throw new IllegalArgumentException(range + " are no slots");
+        if (from < 0 || last < from || last >= COUNT) throw new IllegalArgumentException("invalid slot range: " + range);
         to.set(from, last + 1);
     }
 }

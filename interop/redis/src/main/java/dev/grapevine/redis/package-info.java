@@ -1,6 +1,6 @@
 /**
- * Redis Cluster's own protocol: how its nodes find each other, notice failures, agree on the owners of slots, and replace
- * masters.
+ * The Redis Cluster protocol as a deterministic state machine: discovery, failure detection, slot ownership and
+ * failover.
  */
 @NullMarked
 package dev.grapevine.redis;

@@ -6,21 +6,21 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
-import dev.grapevine.redis.RedisEvent.Happened;
+import dev.grapevine.redis.RedisEvent.ClusterEvent;
 import dev.grapevine.redis.RedisEvent.Kind;
 import dev.grapevine.redis.bus.BusCodec;
 import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.redis.bus.Header;
 import dev.grapevine.redis.bus.Message;
 import dev.grapevine.redis.bus.Message.Gossip;
-import dev.grapevine.redis.bus.Message.Greeting;
+import dev.grapevine.redis.bus.Message.GossipType;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What operators do to a cluster, as an observer sees and tells it. */
+/** Tests how an observer reports resharding, manual failover and resets. */
 class OperatorTest {
     private static final String SELF = "f".repeat(40);
     private static final String A = "a".repeat(40);
@@ -28,7 +28,7 @@ class OperatorTest {
     private static final long MILLI = 1_000_000;
 
     private final Effects effects = new Effects();
-    private final List<Happened> events = new ArrayList<>();
+    private final List<ClusterEvent> events = new ArrayList<>();
     private final RedisMachine observer = new RedisMachine(
             new RedisSettings(SELF, "127.0.0.1", 7000, 17000, 5_000, true),
             SELF + " 127.0.0.1:7000@17000 myself,master - 0 0 0 connected\n"
@@ -36,33 +36,33 @@ class OperatorTest {
                     + B + " 127.0.0.1:7002@17002 slave " + A + " 0 0 1 connected\n",
             new SplittableRandom(1));
     private long nowMillis;
-    private String master = ""; // of whoever speaks
+    private String master = ""; // the sender's master in the next message
 
     OperatorTest() {
-        give(new Input.WallClock(1_700_000_000_000L));
-        give(new Input.StreamAccepted(-1, Address.loopback(40_001)));
-        give(new Input.StreamAccepted(-2, Address.loopback(40_002)));
+        handle(new Input.WallClock(1_700_000_000_000L));
+        handle(new Input.StreamAccepted(-1, Address.loopback(40_001)));
+        handle(new Input.StreamAccepted(-2, Address.loopback(40_002)));
     }
 
-    private void give(Input input) {
+    private void handle(Input input) {
         effects.clear();
         observer.handle(input, nowMillis * MILLI, effects);
-        for (Effect each : effects.list()) if (each instanceof Effect.Publish(Happened happened)) events.add(happened);
+        for (Effect effect : effects.list()) if (effect instanceof Effect.Publish(ClusterEvent event)) events.add(event);
     }
 
-    private void pass(long millis) {
-        for (long end = nowMillis + millis; nowMillis < end; nowMillis += 100) give(new Input.Tick());
+    private void advance(long millis) {
+        for (long end = nowMillis + millis; nowMillis < end; nowMillis += 100) handle(new Input.Tick());
     }
 
-    private void say(long stream, String id, int port, Greeting greeting, BitSet slots, long epoch, int marks) {
+    private void receive(long stream, String id, int port, GossipType type, BitSet slots, long epoch, int messageFlags) {
         Header header = new Header(
-                port, epoch, epoch, 0, id, slots, master, "127.0.0.1", 0, port + 10_000, Flags.MASTER, false, marks);
-        Gossip gossip = new Gossip(greeting, List.of(), List.of(), 0);
-        give(new Input.StreamBytes(stream, BusCodec.encode(new Message(header, gossip))));
+                port, epoch, epoch, 0, id, slots, master, "127.0.0.1", 0, port + 10_000, Flags.MASTER, false, messageFlags);
+        Gossip gossip = new Gossip(type, List.of(), List.of(), 0);
+        handle(new Input.StreamBytes(stream, BusCodec.encode(new Message(header, gossip))));
     }
 
-    private List<Happened> events(Kind kind) {
-        return events.stream().filter(each -> each.kind() == kind).toList();
+    private List<ClusterEvent> events(Kind kind) {
+        return events.stream().filter(event -> event.kind() == kind).toList();
     }
 
     @Test
@@ -70,60 +70,60 @@ class OperatorTest {
         BitSet slots = new BitSet();
         for (int slot = 0; slot < 50; slot++) {
             slots.set(slot);
-            say(-2, B, 7002, Greeting.PING, slots, 2, 0);
-            pass(200);
+            receive(-2, B, 7002, GossipType.PING, slots, 2, 0);
+            advance(200);
         }
-        assertThat(events(Kind.SLOTS_TAKEN)).hasSize(1); // that of the promotion
-        pass(3_000);
-        assertThat(events(Kind.SLOTS_TAKEN))
-                .extracting(Happened::sentence)
+        assertThat(events(Kind.SLOTS_MOVED)).hasSize(1); // from the promotion
+        advance(3_000);
+        assertThat(events(Kind.SLOTS_MOVED))
+                .extracting(ClusterEvent::message)
                 .containsExactly(
                         "127.0.0.1:7002 has taken 1 slot from 127.0.0.1:7001",
                         "127.0.0.1:7002 has taken 49 slots from 127.0.0.1:7001");
     }
 
     @Test
-    void theMarkOfAPausedMasterMeansNothingOnceTheReplicaHasWon() {
+    void thePausedFlagIsIgnoredAfterTheFailover() {
         BitSet slots = observer.context().cluster.find(A).slots;
-        say(-1, A, 7001, Greeting.PING, slots, 1, Header.PAUSED);
-        say(-1, A, 7001, Greeting.PING, slots, 1, Header.PAUSED);
-        say(-2, B, 7002, Greeting.PING, (BitSet) slots.clone(), 2, Header.PAUSED);
-        say(-2, B, 7002, Greeting.PING, (BitSet) slots.clone(), 2, Header.PAUSED);
-        assertThat(events(Kind.PAUSED)).extracting(Happened::node).containsExactly("127.0.0.1:7001");
-        say(-2, B, 7002, Greeting.PING, (BitSet) slots.clone(), 2, 0);
+        receive(-1, A, 7001, GossipType.PING, slots, 1, Header.PAUSED);
+        receive(-1, A, 7001, GossipType.PING, slots, 1, Header.PAUSED);
+        receive(-2, B, 7002, GossipType.PING, (BitSet) slots.clone(), 2, Header.PAUSED);
+        receive(-2, B, 7002, GossipType.PING, (BitSet) slots.clone(), 2, Header.PAUSED);
+        assertThat(events(Kind.PAUSED)).extracting(ClusterEvent::node).containsExactly("127.0.0.1:7001");
+        receive(-2, B, 7002, GossipType.PING, (BitSet) slots.clone(), 2, 0);
         master = A;
-        say(-2, B, 7002, Greeting.PING, (BitSet) slots.clone(), 3, Header.PAUSED);
+        receive(-2, B, 7002, GossipType.PING, (BitSet) slots.clone(), 3, Header.PAUSED);
         assertThat(events(Kind.PAUSED)).hasSize(1);
         assertThat(events(Kind.PROMOTED))
                 .singleElement()
-                .satisfies(each ->
-                        assertThat(each.evidence()).singleElement().asString().contains("takes no writes"));
+                .satisfies(event ->
+                        assertThat(event.evidence()).singleElement().asString().contains("paused writes"));
     }
 
     @Test
     void aNodeThatWasResetIsAnotherNode() {
-        pass(100);
-        give(new Input.StreamConnected(1));
+        advance(100);
+        handle(new Input.StreamConnected(1));
         String reset = "c".repeat(40);
-        say(1, reset, 7001, Greeting.PONG, new BitSet(), 0, 0);
-        assertThat(events(Kind.REPLACED)).extracting(Happened::node).containsExactly("127.0.0.1:7001");
+        receive(1, reset, 7001, GossipType.PONG, new BitSet(), 0, 0);
+        assertThat(events(Kind.REPLACED)).extracting(ClusterEvent::node).containsExactly("127.0.0.1:7001");
 
         // An operator adds it again, and it takes the slots.
-        give(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(17_001))));
-        pass(200);
+        handle(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(17_001))));
+        advance(200);
         for (long stream = 2; observer.context().cluster.find(reset) == null; stream++) {
-            give(new Input.StreamConnected(stream));
-            say(stream, reset, 7001, Greeting.PONG, new BitSet(), 0, 0);
+            handle(new Input.StreamConnected(stream));
+            receive(stream, reset, 7001, GossipType.PONG, new BitSet(), 0, 0);
         }
         assertThat(observer.context().cluster.find(reset).name()).isEqualTo("127.0.0.1:7001");
         assertThat(observer.context().cluster.find(A).name()).isEqualTo(A);
         BitSet slots = (BitSet) observer.context().cluster.find(A).slots.clone();
         for (int i = 0; i < 100; i++) {
-            say(observer.context().cluster.find(reset).outbound.stream, reset, 7001, Greeting.PONG, slots, 5, 0);
-            pass(1_000);
+            receive(observer.context().cluster.find(reset).outbound.stream, reset, 7001, GossipType.PONG, slots, 5, 0);
+            advance(1_000);
         }
-        assertThat(events(Kind.SLOTS_TAKEN))
-                .extracting(Happened::sentence)
+        assertThat(events(Kind.SLOTS_MOVED))
+                .extracting(ClusterEvent::message)
                 .containsExactly("127.0.0.1:7001 has taken 100 slots from " + A);
         assertThat(observer.context().cluster.find(A))
                 .as("it is gone, and owns nothing")

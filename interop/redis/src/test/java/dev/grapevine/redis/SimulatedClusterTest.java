@@ -1,9 +1,13 @@
 package dev.grapevine.redis;
 
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Event;
-import dev.grapevine.redis.RedisEvent.Happened;
+import dev.grapevine.redis.RedisEvent.ClusterEvent;
 import dev.grapevine.redis.RedisEvent.Kind;
 import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.sim.Cut;
@@ -23,16 +27,15 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Clusters of our own nodes alone: three masters, three replicas that take over, and an observer. */
+/** Simulates a cluster of our own nodes: three masters, three replicas and an observer. */
 class SimulatedClusterTest {
     private static final int MASTERS = 3;
     private static final int MEMBERS = 2 * MASTERS;
     private static final long TIMEOUT_MILLIS = 2_000;
-    private static final int SEEDS = Integer.getInteger("redis.seeds", 10);
-    private static final Duration LONG = Duration.ofMinutes(3);
+        private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** Starts a node with what its disk has, and stores what it wants to be stored. */
-    private record Node(boolean isObserver, List<Happened> happened) implements MachineFactory {
+    /** Starts a node from the nodes.conf on its simulated disk, and saves changes to it. */
+    private record Node(boolean isObserver, List<ClusterEvent> events) implements MachineFactory {
         @Override
         public RedisMachine start(Start start) {
             String stored = start.disk().read("nodes.conf") instanceof String text ? text : "";
@@ -44,18 +47,18 @@ class SimulatedClusterTest {
 
         @Override
         public void published(Event event, Disk disk) {
-            if (event instanceof RedisEvent.Changed(String nodesConf)) disk.write("nodes.conf", nodesConf);
-            if (event instanceof Happened each) happened.add(each);
+            if (event instanceof RedisEvent.ConfigChanged(String nodesConf)) disk.write("nodes.conf", nodesConf);
+            if (event instanceof ClusterEvent clusterEvent) events.add(clusterEvent);
         }
     }
 
-    private static final class Lab {
+    private static final class TestCluster {
         final Simulation sim;
         final List<Host> members = new ArrayList<>();
-        final List<Happened> seen = new ArrayList<>(); // by the observer
+        final List<ClusterEvent> seen = new ArrayList<>(); // by the observer
         final Host observer;
 
-        Lab(long seed) {
+        TestCluster(long seed) {
             sim = Simulation.of(seed);
             for (int i = 0; i < MEMBERS; i++) members.add(sim.add(new Node(false, new ArrayList<>())));
             observer = sim.add(new Node(true, seen));
@@ -70,51 +73,50 @@ class SimulatedClusterTest {
                 int first = i * Slots.COUNT / MASTERS;
                 sim.command(members.get(i), new RedisCommand.AddSlots(first, (i + 1) * Slots.COUNT / MASTERS - 1));
             }
-            for (Host each : sim.hosts())
-                if (each != members.getFirst()) sim.command(members.getFirst(), new RedisCommand.Meet(each.address()));
+            for (Host peer : sim.hosts())
+                if (peer != members.getFirst()) sim.command(members.getFirst(), new RedisCommand.Meet(peer.address()));
             await(
                     "all know each other and have epochs of their own",
                     () -> sim.hosts().stream()
-                            .allMatch(each -> context(each).cluster.nodes().size() == MEMBERS + 1
-                                    && context(each).cluster.size() == MASTERS
-                                    && epochs(each).size() == MASTERS));
+                            .allMatch(peer -> context(peer).cluster.nodes().size() == MEMBERS + 1
+                                    && context(peer).cluster.size() == MASTERS
+                                    && epochs(peer).size() == MASTERS));
             for (int i = 0; i < MASTERS; i++)
                 sim.command(
                         members.get(MASTERS + i), new RedisCommand.Replicate(context(members.get(i)).cluster.self.id));
-            await("every slot is served", this::isWhole);
-            // Masters that have just met take new epochs without a vote. A fault meanwhile may give two masters the
-            // same
-            // epoch, until they meet again. With Redis, too.
+            await("every slot is served", this::isConverged);
+            // Masters that have just met take new epochs without a vote. A fault during that phase can leave two
+            // masters with the same epoch until they meet again, as in Redis.
             sim.runFor(Duration.ofSeconds(5));
         }
 
-        static Context context(Host host) {
+        static RedisContext context(Host host) {
             return ((RedisMachine) host.machine()).context();
         }
 
         private static Set<Long> epochs(Host host) {
             Set<Long> epochs = new LinkedHashSet<>();
-            for (ClusterNode each : context(host).cluster.nodes()) if (each.isVoting()) epochs.add(each.configEpoch);
+            for (ClusterNode node : context(host).cluster.nodes()) if (node.isVoting()) epochs.add(node.configEpoch);
             return epochs;
         }
 
         private void noSlotHasTwoOwnersInOneEpoch(Host changed) {
-            ClusterNode one = context(changed).cluster.self;
-            if (!one.isVoting()) return;
+            ClusterNode self = context(changed).cluster.self;
+            if (!self.isVoting()) return;
             for (Host host : members) {
                 if (host == changed || !host.isRunning()) continue;
                 ClusterNode other = context(host).cluster.self;
-                if (other.isVoting() && other.configEpoch == one.configEpoch && one.slots.intersects(other.slots))
-                    throw new AssertionError("seed " + sim.seed() + ": " + one.name() + " and " + other.name() + " own "
-                            + Slots.text(one.slots) + " in epoch " + one.configEpoch);
+                if (other.isVoting() && other.configEpoch == self.configEpoch && self.slots.intersects(other.slots))
+                    throw new AssertionError("seed " + sim.seed() + ": " + self.name() + " and " + other.name() + " own "
+                            + Slots.text(self.slots) + " in epoch " + self.configEpoch);
             }
         }
 
-        /** Everybody runs and agrees on one owner for each slot, who agrees too, and the replicas are shared out. */
-        boolean isWhole() {
-            for (Host each : sim.hosts()) {
-                if (!each.isRunning() || context(each).claims.isDown()) return false;
-                Cluster cluster = context(each).cluster;
+        /** Returns whether all nodes are running and agree on the slot owners and on every node's role. */
+        boolean isConverged() {
+            for (Host peer : sim.hosts()) {
+                if (!peer.isRunning() || context(peer).slots.isDown()) return false;
+                Cluster cluster = context(peer).cluster;
                 for (Host member : members) {
                     ClusterNode self = context(member).cluster.self;
                     ClusterNode known = cluster.find(self.id);
@@ -128,190 +130,195 @@ class SimulatedClusterTest {
             return true;
         }
 
-        void await(String what, BooleanSupplier condition) {
-            assertThat(sim.runUntil(condition, LONG))
-                    .as(() -> what + ", seed " + sim.seed() + tables())
+        void await(String description, BooleanSupplier condition) {
+            assertThat(sim.runUntil(condition, TIMEOUT))
+                    .as(() -> description + ", seed " + sim.seed() + tables())
                     .isTrue();
         }
 
         private String tables() {
             StringBuilder tables = new StringBuilder();
-            for (Host each : sim.hosts())
-                if (each.isRunning()) tables.append('\n').append(NodesConf.text(context(each)));
+            for (Host peer : sim.hosts())
+                if (peer.isRunning()) tables.append('\n').append(NodesConf.text(context(peer)));
             return tables.toString();
         }
 
         Host ownerOf(int slot) {
             return members.stream()
-                    .filter(each ->
-                            each.isRunning() && context(each).cluster.self.slots.get(slot))
+                    .filter(peer ->
+                            peer.isRunning() && context(peer).cluster.self.slots.get(slot))
                     .findFirst()
                     .orElseThrow();
         }
     }
 
     @Test
-    void theReplicaWithMoreDataTakesOverAndTheObserverTellsTheStory() {
-        Lab lab = new Lab(1);
-        Host master = lab.ownerOf(0);
-        String id = Lab.context(master).cluster.self.id;
-        List<Host> replicas = lab.members.stream()
-                .filter(each -> each != master && Lab.context(each).cluster.self.master == null
-                        || Lab.context(each).cluster.self.master != null)
+    void theReplicaWithTheHigherOffsetWinsAndTheObserverReportsEachStep() {
+        TestCluster testCluster = new TestCluster(1);
+        Host master = testCluster.ownerOf(0);
+        String id = TestCluster.context(master).cluster.self.id;
+        List<Host> replicas = testCluster.members.stream()
+                .filter(peer -> peer != master && TestCluster.context(peer).cluster.self.master == null
+                        || TestCluster.context(peer).cluster.self.master != null)
                 .toList();
         Host behind = replicas.getLast();
-        lab.sim.command(behind, new RedisCommand.Replicate(id));
-        Host ahead = lab.members.get(MASTERS);
-        lab.sim.command(ahead, new RedisCommand.SetOffset(100));
-        lab.sim.command(behind, new RedisCommand.SetOffset(99));
-        lab.sim.runFor(Duration.ofSeconds(5));
-        lab.seen.clear();
-        lab.sim.crash(master);
-        lab.await(
+        testCluster.sim.command(behind, new RedisCommand.Replicate(id));
+        Host ahead = testCluster.members.get(MASTERS);
+        testCluster.sim.command(ahead, new RedisCommand.SetOffset(100));
+        testCluster.sim.command(behind, new RedisCommand.SetOffset(99));
+        testCluster.sim.runFor(Duration.ofSeconds(5));
+        testCluster.seen.clear();
+        testCluster.sim.crash(master);
+        testCluster.await(
                 "another one owns the slots",
-                () -> Lab.context(lab.observer).claims.ownerOf(0).id.equals(Lab.context(ahead).cluster.self.id));
-        assertThat(lab.seen)
-                .extracting(Happened::kind)
-                .containsSubsequence(Kind.SUSPECTED, Kind.FAILED, Kind.VOTES_ASKED, Kind.SLOTS_TAKEN, Kind.PROMOTED);
-        Happened promoted = lab.seen.stream()
-                .filter(each -> each.kind() == Kind.PROMOTED)
+                () -> TestCluster.context(testCluster.observer).slots.ownerOf(0).id.equals(TestCluster.context(ahead).cluster.self.id));
+        assertThat(testCluster.seen)
+                .extracting(ClusterEvent::kind)
+                .containsSubsequence(Kind.SUSPECTED, Kind.FAILED, Kind.VOTES_REQUESTED, Kind.SLOTS_MOVED, Kind.PROMOTED);
+        ClusterEvent promoted = testCluster.seen.stream()
+                .filter(event -> event.kind() == Kind.PROMOTED)
                 .findFirst()
                 .orElseThrow();
         assertThat(String.join("\n", promoted.evidence()))
-                .containsSubsequence("suspects", "given up", "asks for votes");
+                .containsSubsequence("suspects", "marked as failed", "requests votes");
 
-        lab.sim.restart(master);
-        lab.await("the old master follows the new one", lab::isWhole);
-        assertThat(Lab.context(master).cluster.self.master).isNotNull();
+        testCluster.sim.restart(master);
+        testCluster.await("the old master follows the new one", testCluster::isConverged);
+        assertThat(TestCluster.context(master).cluster.self.master).isNotNull();
     }
 
     @Test
     void aMasterPausesUntilTheReplicaHasItsData() {
-        Lab lab = new Lab(4);
-        Host master = lab.ownerOf(0);
-        Host replica = lab.members.get(MASTERS + lab.members.indexOf(master));
-        lab.sim.command(master, new RedisCommand.SetOffset(100));
-        lab.sim.command(replica, new RedisCommand.SetOffset(99));
-        lab.sim.runFor(Duration.ofSeconds(3));
-        lab.seen.clear();
-        lab.sim.command(replica, new RedisCommand.TakeOver());
-        lab.sim.runFor(Duration.ofSeconds(8));
-        assertThat(lab.seen)
+        TestCluster testCluster = new TestCluster(4);
+        Host master = testCluster.ownerOf(0);
+        Host replica = testCluster.members.get(MASTERS + testCluster.members.indexOf(master));
+        testCluster.sim.command(master, new RedisCommand.SetOffset(100));
+        testCluster.sim.command(replica, new RedisCommand.SetOffset(99));
+        testCluster.sim.runFor(Duration.ofSeconds(3));
+        testCluster.seen.clear();
+        testCluster.sim.command(replica, new RedisCommand.Failover());
+        testCluster.sim.runFor(Duration.ofSeconds(8));
+        assertThat(testCluster.seen)
                 .as("the replica never had all data")
-                .extracting(Happened::kind)
+                .extracting(ClusterEvent::kind)
                 .containsExactly(Kind.PAUSED);
 
-        lab.sim.command(replica, new RedisCommand.TakeOver());
-        lab.sim.runFor(Duration.ofSeconds(1));
-        assertThat(lab.ownerOf(0)).isSameAs(master);
-        lab.sim.command(replica, new RedisCommand.SetOffset(100));
-        lab.sim.runFor(Duration.ofSeconds(1));
-        assertThat(lab.ownerOf(0)).isSameAs(replica);
-        lab.await("the old master follows the new one", lab::isWhole);
-        Happened promoted = lab.seen.stream()
-                .filter(each -> each.kind() == Kind.PROMOTED)
+        testCluster.sim.command(replica, new RedisCommand.Failover());
+        testCluster.sim.runFor(Duration.ofSeconds(1));
+        assertThat(testCluster.ownerOf(0)).isSameAs(master);
+        testCluster.sim.command(replica, new RedisCommand.SetOffset(100));
+        testCluster.sim.runFor(Duration.ofSeconds(1));
+        assertThat(testCluster.ownerOf(0)).isSameAs(replica);
+        testCluster.await("the old master follows the new one", testCluster::isConverged);
+        ClusterEvent promoted = testCluster.seen.stream()
+                .filter(event -> event.kind() == Kind.PROMOTED)
                 .findFirst()
                 .orElseThrow();
-        assertThat(String.join("\n", promoted.evidence())).containsSubsequence("takes no writes", "asks for votes");
+        assertThat(String.join("\n", promoted.evidence())).containsSubsequence("paused writes", "requests votes");
     }
 
     @Test
     void aMasterWithoutReplicasGetsOneOfAnother() {
-        Lab lab = new Lab(5);
+        TestCluster testCluster = new TestCluster(5);
         List<ClusterNode> masters = new ArrayList<>();
-        for (Host each : lab.members.subList(0, MASTERS)) masters.add(Lab.context(each).cluster.self);
-        lab.sim.command(lab.members.get(MASTERS), new RedisCommand.Replicate(masters.get(1).id));
-        lab.sim.runFor(Duration.ofSeconds(30));
-        assertThat(Lab.context(lab.members.get(MASTERS)).cluster.self.master.id)
+        for (Host peer : testCluster.members.subList(0, MASTERS)) masters.add(TestCluster.context(peer).cluster.self);
+        testCluster.sim.command(testCluster.members.get(MASTERS), new RedisCommand.Replicate(masters.get(1).id));
+        testCluster.sim.runFor(Duration.ofSeconds(30));
+        assertThat(TestCluster.context(testCluster.members.get(MASTERS)).cluster.self.master.id)
                 .as("an operator wants the first master to have none")
                 .isEqualTo(masters.get(1).id);
-        lab.sim.crash(lab.members.get(MASTERS + 2));
-        lab.await(
+        testCluster.sim.crash(testCluster.members.get(MASTERS + 2));
+        testCluster.await(
                 "one replica has moved",
-                () -> Lab.context(lab.observer)
+                () -> TestCluster.context(testCluster.observer)
                                 .cluster
-                                .replicasOf(Lab.context(lab.observer).cluster.find(masters.get(2).id))
+                                .replicasOf(TestCluster.context(testCluster.observer).cluster.find(masters.get(2).id))
                                 .size()
                         == 2);
-        lab.sim.runFor(LONG);
-        assertThat(Lab.context(lab.observer)
+        testCluster.sim.runFor(TIMEOUT);
+        assertThat(TestCluster.context(testCluster.observer)
                         .cluster
-                        .replicasOf(Lab.context(lab.observer).cluster.find(masters.get(1).id)))
+                        .replicasOf(TestCluster.context(testCluster.observer).cluster.find(masters.get(1).id)))
                 .hasSize(1);
     }
 
-    @Test
-    void crashesAndPartitionsNeverGiveASlotTwoOwnersInOneEpoch() {
-        int first = Integer.getInteger("grapevine.seed", 1);
-        for (int seed = first; seed < first + SEEDS; seed++) {
-            Lab lab = new Lab(seed);
-            RandomGenerator random = lab.sim.random();
+    static LongStream seeds() {
+        Long seed = Long.getLong("grapevine.seed");
+        if (seed != null) return LongStream.of(seed);
+        LongStream fixed = LongStream.rangeClosed(1, 10);
+        return Boolean.getBoolean("grapevine.nightly") ? LongStream.concat(fixed, new SplittableRandom().longs(100, 0, Long.MAX_VALUE)) : fixed;
+    }
+
+    @ParameterizedTest(name = "-Dgrapevine.seed={0}")
+    @MethodSource("seeds")
+    void crashesAndPartitionsNeverGiveASlotTwoOwnersInOneEpoch(long seed) {
+            TestCluster testCluster = new TestCluster(seed);
+            RandomGenerator random = testCluster.sim.random();
             for (int step = 0; step < 8; step++) {
-                Host host = lab.members.get(random.nextInt(MEMBERS));
+                Host host = testCluster.members.get(random.nextInt(MEMBERS));
                 switch (random.nextInt(5)) {
                     case 0 -> {
-                        if (host.isUp()) lab.sim.crash(host);
+                        if (host.isUp()) testCluster.sim.crash(host);
                     }
                     case 1 -> {
-                        if (host.isUp()) lab.sim.powerOff(host);
+                        if (host.isUp()) testCluster.sim.powerOff(host);
                     }
                     case 2 -> {
                         int[] groups = new int[MEMBERS + 1];
                         for (int i = 0; i < MEMBERS; i++) groups[i] = random.nextInt(2);
-                        lab.sim.network().heal().cut(new Cut.Groups(groups));
+                        testCluster.sim.network().heal().cut(new Cut.Groups(groups));
                     }
-                    case 3 -> lab.sim.network().heal();
-                    default -> lab.sim.command(host, new RedisCommand.TakeOver());
+                    case 3 -> testCluster.sim.network().heal();
+                    default -> testCluster.sim.command(host, new RedisCommand.Failover());
                 }
-                if (random.nextBoolean()) for (Host each : lab.members) if (!each.isUp()) lab.sim.restart(each);
-                lab.sim.runFor(Duration.ofMillis(random.nextInt(12_000)));
+                if (random.nextBoolean()) for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
+                testCluster.sim.runFor(Duration.ofMillis(random.nextInt(12_000)));
             }
-            lab.sim.network().heal();
-            for (Host each : lab.members) if (!each.isUp()) lab.sim.restart(each);
-            lab.await("the cluster is whole again", lab::isWhole);
-        }
+            testCluster.sim.network().heal();
+            for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
+            testCluster.await("the cluster is whole again", testCluster::isConverged);
     }
 
     @Test
     void anObserverChangesNothing() {
-        Lab lab = new Lab(2);
-        lab.sim.runFor(LONG);
+        TestCluster testCluster = new TestCluster(2);
+        testCluster.sim.runFor(TIMEOUT);
         BitSet none = new BitSet();
-        for (Host each : lab.members) {
-            ClusterNode observer = Lab.context(each).cluster.find(Lab.context(lab.observer).cluster.self.id);
+        for (Host peer : testCluster.members) {
+            ClusterNode observer = TestCluster.context(peer).cluster.find(TestCluster.context(testCluster.observer).cluster.self.id);
             assertThat(observer.slots).isEqualTo(none);
             assertThat(observer.is(Flags.PFAIL | Flags.FAIL)).isFalse();
         }
-        assertThat(lab.seen).extracting(Happened::kind).doesNotContain(Kind.SUSPECTED, Kind.FAILED, Kind.EVICTED);
-        assertThat(Lab.context(lab.observer).counts)
+        assertThat(testCluster.seen).extracting(ClusterEvent::kind).doesNotContain(Kind.SUSPECTED, Kind.FAILED, Kind.EVICTED);
+        assertThat(TestCluster.context(testCluster.observer).metrics)
                 .doesNotContainKeys("fail_sent", "auth-req_sent", "auth-ack_sent", "update_sent");
     }
 
     @Test
     void observersDoNotBringBackANodeThatOperatorsRemoved() {
-        Lab lab = new Lab(3);
-        Host second = lab.sim.add(new Node(true, new ArrayList<>()));
-        lab.sim.runFor(Duration.ofMillis(1));
-        lab.sim.command(second, new RedisCommand.Meet(lab.members.getFirst().address()));
-        lab.sim.runFor(Duration.ofSeconds(10));
-        Host replica = lab.members.getLast();
-        String id = Lab.context(replica).cluster.self.id;
-        lab.sim.crash(replica);
-        lab.sim.runFor(Duration.ofSeconds(10));
-        List<Host> others = lab.members.subList(0, MEMBERS - 1);
-        for (Host each : others) lab.sim.command(each, new RedisCommand.Forget(id));
-        lab.sim.runFor(LONG); // twice as long as they refuse it
-        for (Host each : others) assertThat(Lab.context(each).cluster.find(id)).isNull();
-        assertThat(Lab.context(second).cluster.find(id))
-                .as("nobody told the observers")
+        TestCluster testCluster = new TestCluster(3);
+        Host second = testCluster.sim.add(new Node(true, new ArrayList<>()));
+        testCluster.sim.runFor(Duration.ofMillis(1));
+        testCluster.sim.command(second, new RedisCommand.Meet(testCluster.members.getFirst().address()));
+        testCluster.sim.runFor(Duration.ofSeconds(10));
+        Host replica = testCluster.members.getLast();
+        String id = TestCluster.context(replica).cluster.self.id;
+        testCluster.sim.crash(replica);
+        testCluster.sim.runFor(Duration.ofSeconds(10));
+        List<Host> others = testCluster.members.subList(0, MEMBERS - 1);
+        for (Host peer : others) testCluster.sim.command(peer, new RedisCommand.Forget(id));
+        testCluster.sim.runFor(TIMEOUT); // at least twice the blacklist time
+        for (Host peer : others) assertThat(TestCluster.context(peer).cluster.find(id)).isNull();
+        assertThat(TestCluster.context(second).cluster.find(id))
+                .as("the observers did not get CLUSTER FORGET")
                 .isNotNull();
 
-        // The same with a node that runs on.
-        Host running = lab.members.get(MEMBERS - 2);
-        String other = Lab.context(running).cluster.self.id;
-        List<Host> rest = lab.members.subList(0, MEMBERS - 2);
-        for (Host each : rest) lab.sim.command(each, new RedisCommand.Forget(other));
-        lab.sim.runFor(LONG);
-        for (Host each : rest) assertThat(Lab.context(each).cluster.find(other)).isNull();
+        // The same with a node that keeps running.
+        Host running = testCluster.members.get(MEMBERS - 2);
+        String other = TestCluster.context(running).cluster.self.id;
+        List<Host> rest = testCluster.members.subList(0, MEMBERS - 2);
+        for (Host peer : rest) testCluster.sim.command(peer, new RedisCommand.Forget(other));
+        testCluster.sim.runFor(TIMEOUT);
+        for (Host peer : rest) assertThat(TestCluster.context(peer).cluster.find(other)).isNull();
     }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The slots are those that a real server names ({@code CLUSTER KEYSLOT}). */
+/** Expected slots come from {@code CLUSTER KEYSLOT} on a real server. */
 class SlotsTest {
     @ParameterizedTest
     @CsvSource({

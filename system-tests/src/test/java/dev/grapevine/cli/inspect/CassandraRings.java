@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.Picture;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.core.Address;
 import java.io.IOException;
@@ -94,21 +94,21 @@ class CassandraRings {
                         && changed.after().startsWith(after));
     }
 
-    private static boolean allUp(Picture picture, int count) {
-        return picture.settled()
+    private static boolean allUp(ClusterSnapshot picture, int count) {
+        return picture.complete()
                 && picture.endpoints().stream()
                                 .filter(each -> each.liveness() == Liveness.UP
                                         && each.status().equals("NORMAL"))
                                 .count()
                         == count
                 && picture.views().stream()
-                        .allMatch(each -> each.trouble() == null
+                        .allMatch(each -> each.failure() == null
                                 && each.down().isEmpty()
                                 && each.missing().isEmpty()
                                 && each.statuses().isEmpty());
     }
 
-    private static long countSchemas(Picture picture) {
+    private static long countSchemas(ClusterSnapshot picture) {
         return picture.endpoints().stream().map(Endpoint::schema).distinct().count();
     }
 
@@ -129,18 +129,18 @@ class CassandraRings {
         Address address;
         try (CassandraObserver observer = observe(first)) {
             address = observer.address();
-            await("the observer knows the first node", () -> allUp(observer.look(), 1));
+            await("the observer knows the first node", () -> allUp(observer.snapshot(), 1));
             RealCassandra second = start("5.0.9");
             RealCassandra third = start("5.0.9");
-            await("all agree that three are up", () -> allUp(observer.look(), 3));
+            await("all agree that three are up", () -> allUp(observer.snapshot(), 3));
             assertThat(changed(second, "STATUS", "BOOT") || changed(second, "STATUS", "NORMAL"))
                     .isTrue();
 
-            String before = observer.look().endpoints().getFirst().schema();
+            String before = observer.snapshot().endpoints().getFirst().schema();
             first.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
             first.cql("ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
             await("the new schema is everywhere", () -> {
-                Picture picture = observer.look();
+                ClusterSnapshot picture = observer.snapshot();
                 return countSchemas(picture) == 1
                         && !picture.endpoints().getFirst().schema().equals(before);
             });
@@ -151,13 +151,13 @@ class CassandraRings {
             assertThat(seconds).isBetween(15.0, 40.0);
             await(
                     "the others take it for dead too",
-                    () -> observer.look().views().stream()
-                            .filter(each -> each.trouble() == null)
+                    () -> observer.snapshot().views().stream()
+                            .filter(each -> each.failure() == null)
                             .allMatch(each -> each.down().contains(at(third))));
 
             events.clear();
             third.start();
-            await("it was started anew and is up", () -> allUp(observer.look(), 3));
+            await("it was started anew and is up", () -> allUp(observer.snapshot(), 3));
             assertThat(happened(third, CassandraEvent.Restarted.class::isInstance))
                     .isTrue();
 
@@ -165,7 +165,7 @@ class CassandraRings {
             third.stop();
             await("the stopped node is down", () -> happened(third, CassandraEvent.Down.class::isInstance));
             third.start();
-            await("all three are up", () -> allUp(observer.look(), 3));
+            await("all three are up", () -> allUp(observer.snapshot(), 3));
 
             third.call(RealCassandra.DB + "StorageService", "decommission", Map.of("boolean", true));
             await("it has left", () -> changed(third, "STATUS", "LEFT"));
@@ -184,13 +184,13 @@ class CassandraRings {
                 "server_encryption_options: {internode_encryption: all, require_client_auth: true, keystore: "
                         + keys.file() + ", keystore_password: secret, truststore: " + keys.file()
                         + ", truststore_password: secret}");
-        Address here = CassandraObserver.towards(at(node));
+        Address here = CassandraObserver.localAddressFor(at(node));
         List<Address> nodes = List.of(at(node));
         Address address;
         try (CassandraObserver observer = CassandraObserver.open(
                 RealCassandra.CLUSTER, here, here, keys.context(), nodes, settings -> settings, events::add)) {
             address = observer.address();
-            await("it is up", () -> allUp(observer.look(), 1));
+            await("it is up", () -> allUp(observer.snapshot(), 1));
         }
         assertNoTrace(address);
     }
@@ -200,13 +200,13 @@ class CassandraRings {
         RealCassandra first = start("4.1.8");
         RealCassandra second = start("4.1.8");
         try (CassandraObserver observer = observe(first)) {
-            await("both are up", () -> allUp(observer.look(), 2));
+            await("both are up", () -> allUp(observer.snapshot(), 2));
             second.stop();
             second.start("5.0.9");
             await(
                     "the upgraded node is up",
-                    () -> allUp(observer.look(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
-            say(CassandraTap.view("", observer.look(), List.of()).remarks());
+                    () -> allUp(observer.snapshot(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
+            say(CassandraTap.view("", observer.snapshot(), List.of()).remarks());
             assertNoTrace(observer.address());
         }
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.Picture;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.core.Address;
 import java.io.PrintWriter;
@@ -26,9 +26,9 @@ class CassandraTapTest {
     @TempDir
     private Path folder;
 
-    private static Picture await(CassandraObserver observer, Predicate<Picture> wanted) throws InterruptedException {
+    private static ClusterSnapshot await(CassandraObserver observer, Predicate<ClusterSnapshot> wanted) throws InterruptedException {
         while (true) {
-            Picture picture = observer.look();
+            ClusterSnapshot picture = observer.snapshot();
             if (wanted.test(picture)) return picture;
             Thread.sleep(20);
         }
@@ -57,7 +57,7 @@ class CassandraTapTest {
             try (CassandraObserver observer =
                     CassandraObserver.open(RealCassandra.CLUSTER, List.of(address), events::add)) {
                 here = observer.address();
-                Picture picture = await(observer, Picture::settled);
+                ClusterSnapshot picture = await(observer, ClusterSnapshot::complete);
                 assertThat(picture.endpoints()).hasSize(1);
                 Endpoint endpoint = picture.endpoints().getFirst();
                 assertThat(endpoint.address()).isEqualTo(address);
@@ -79,7 +79,7 @@ class CassandraTapTest {
                     .as("the node may publish other values at any time, such as its load")
                     .filteredOn(event -> !(event instanceof CassandraEvent.Changed))
                     .satisfiesExactly(
-                            seen -> assertThat(seen).isInstanceOf(CassandraEvent.Seen.class),
+                            seen -> assertThat(seen).isInstanceOf(CassandraEvent.Discovered.class),
                             up -> assertThat(up).isInstanceOf(CassandraEvent.Up.class));
 
             Ended ended = run("cassandra", ip, "--cluster", RealCassandra.CLUSTER, "--once", "--json");

@@ -4,7 +4,7 @@ import dev.grapevine.cassandra.CassandraCommand;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.ObserverMachine;
 import dev.grapevine.cassandra.ObserverSettings;
-import dev.grapevine.cassandra.Picture;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
@@ -31,54 +31,53 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An observer of a live Cassandra cluster.
- *
  * <pre>{@code
  * List<Address> nodes = List.of(Address.parse("10.0.0.5", 7000));
  * try (CassandraObserver observer = CassandraObserver.open("my cluster", nodes, System.out::println)) {
- *     observer.look().endpoints().forEach(System.out::println);
+ *     observer.snapshot().endpoints().forEach(System.out::println);
  * }
  * }</pre>
  *
- * <p>The nodes must be able to connect to this computer, since Cassandra answers on connections of its own. Thread-safe.
- * The listener receives one event at a time, on a virtual thread.
+ * <p>The nodes must be able to connect to this host, since Cassandra responds on separate connections. Thread-safe. The
+ * listener receives one event at a time, on a virtual thread.
  */
 public final class CassandraObserver implements AutoCloseable {
-    private static final int MOST_NODES = 4_096;
-    private static final Duration IDLE = Duration.ofHours(2); // nodes close idle links themselves
+    private static final int MAX_NODES = 4_096;
+    private static final Duration IDLE_TIMEOUT = Duration.ofHours(2); // nodes close idle links themselves
 
     private final Address address;
     private final Loop loop;
     private final Host host;
-    private final AtomicReference<String> refusal;
+    private final AtomicReference<String> tlsError;
 
-    private CassandraObserver(Address address, Loop loop, Host host, AtomicReference<String> refusal) {
+    private CassandraObserver(Address address, Loop loop, Host host, AtomicReference<String> tlsError) {
         this.address = address;
         this.loop = loop;
         this.host = host;
-        this.refusal = refusal;
+        this.tlsError = tlsError;
     }
 
     /**
-     * Opens an observer on a free port of the address that leads to the first node.
+     * Opens an observer on a free port of the local address that routes to the first contact.
      *
-     * @param cluster the name of the cluster, {@code cluster_name} in its configuration
-     * @param contacts nodes to begin with, at their storage ports
+     * @param cluster the cluster's {@code cluster_name}
+     * @param contacts the nodes to contact first, with their storage ports
      */
     public static CassandraObserver open(
             String cluster, List<Address> contacts, Consumer<? super CassandraEvent> listener) throws IOException {
-        Address listen = towards(contacts.getFirst());
+        Address listen = localAddressFor(contacts.getFirst());
         return open(cluster, listen, listen, null, contacts, settings -> settings, listener);
     }
 
     /**
      * Opens an observer.
      *
-     * @param listen where to listen; port 0 picks a free one
-     * @param advertise the address at which the nodes reach this one; port 0 stands for the port that it listens on
-     * @param tls for clusters with {@code server_encryption_options}: a key and its certificate, which the nodes must
-     *     trust, and whom this observer trusts. Null for clusters without
-     * @param more changes other settings
-     * @throws IllegalArgumentException if a node might be started at the advertised address some day
+     * @param listen the bind address; port 0 picks a free port
+     * @param advertise the address that nodes connect to; port 0 means the bind port
+     * @param tls for clusters with {@code server_encryption_options}: a certificate that the nodes trust, and a trust
+     *     store for theirs; otherwise null
+     * @param customizer customizes the remaining settings
+     * @throws IllegalArgumentException if the advertised port is a contact's storage port
      */
     public static CassandraObserver open(
             String cluster,
@@ -86,70 +85,70 @@ public final class CassandraObserver implements AutoCloseable {
             Address advertise,
             @Nullable SSLContext tls,
             List<Address> contacts,
-            UnaryOperator<ObserverSettings> more,
+            UnaryOperator<ObserverSettings> customizer,
             Consumer<? super CassandraEvent> listener)
             throws IOException {
         Sockets sockets = Sockets.bind(listen);
         Loop loop = null;
         try {
-            Address known =
+            Address advertised =
                     advertise.port() == 0 ? advertise.withPort(sockets.address().port()) : advertise;
-            ObserverSettings settings = more.apply(ObserverSettings.of(cluster, known, contacts));
+            ObserverSettings settings = customizer.apply(ObserverSettings.of(cluster, advertised, contacts));
             Machine machine = new ObserverMachine(settings, new SplittableRandom(new SecureRandom().nextLong()));
-            AtomicReference<String> refusal = new AtomicReference<>("");
+            AtomicReference<String> tlsError = new AtomicReference<>("");
             loop = Loop.start("cassandra-observer");
             Host host = loop.host(
                     tls == null ? machine : new TlsMachine(machine, tls),
                     sockets,
                     HostSettings.named("cassandra-observer")
-                            .maxStreams(2 * MOST_NODES, MOST_NODES)
-                            .streamIdle(IDLE),
-                    event -> pass(event, listener, refusal));
-            return new CassandraObserver(known, loop, host, refusal);
-        } catch (IOException | RuntimeException failed) {
+                            .maxStreams(2 * MAX_NODES, MAX_NODES)
+                            .streamIdle(IDLE_TIMEOUT),
+                    event -> dispatch(event, listener, tlsError));
+            return new CassandraObserver(advertised, loop, host, tlsError);
+        } catch (IOException | RuntimeException e) {
             if (loop != null) loop.close();
             sockets.close();
-            throw failed;
+            throw e;
         }
     }
 
-    /** This computer's address on the way to {@code node}, without a port. Nothing is sent. */
-    public static Address towards(Address node) throws IOException {
+    /** Returns the local address that routes to {@code node}, with port 0. Sends nothing. */
+    public static Address localAddressFor(Address node) throws IOException {
         try (DatagramSocket route = new DatagramSocket()) {
             route.connect(new InetSocketAddress(InetAddress.getByAddress(node.ip()), node.port()));
             return Address.of(route.getLocalAddress().getAddress(), 0);
         }
     }
 
-    private static void pass(Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> refusal) {
+    private static void dispatch(Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> tlsError) {
         if (event instanceof CassandraEvent published) listener.accept(published);
-        else if (event instanceof TlsMachine.Refused(String reason)) refusal.set(reason);
+        else if (event instanceof TlsMachine.Refused(String reason)) tlsError.set(reason);
     }
 
-    /** The address at which nodes reach this observer. */
+    /** Returns the advertised address. */
     public Address address() {
         return address;
     }
 
-    /** Why TLS failed with a node the last time; empty if it never did. */
-    public String tlsRefusal() {
-        return refusal.get();
+    /** Returns the last TLS error, or an empty string if there was none. */
+    public String lastTlsError() {
+        return tlsError.get();
     }
 
-    /** What the observer knows at this moment. */
-    public Picture look() {
-        return host.command(new CassandraCommand.Look(), Picture.class::cast).join();
+    /** Returns the observer's current view of the cluster. */
+    public ClusterSnapshot snapshot() {
+        return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast).join();
     }
 
-    /** Waits for the answers that are on their way, so that no node tries to deliver one in vain, and frees the port. */
+    /** Waits for outstanding responses, so that no node fails to deliver one, and then releases the port. */
     @Override
     public void close() {
         try {
             host.command(new CassandraCommand.Leave()).get(5, TimeUnit.SECONDS);
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (java.util.concurrent.ExecutionException | TimeoutException closed) {
-            // nothing left to wait for
+        } catch (java.util.concurrent.ExecutionException | TimeoutException e) {
+            // already closed, or timed out
         }
         host.close();
         loop.close();

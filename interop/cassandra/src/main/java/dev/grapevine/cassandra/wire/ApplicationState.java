@@ -1,6 +1,6 @@
 package dev.grapevine.cassandra.wire;
 
-/** The values that a node publishes, by their numbers ({@code gms/ApplicationState.java}). */
+/** The application states that a node publishes; the ordinal is the wire value ({@code gms/ApplicationState.java}). */
 public enum ApplicationState {
     STATUS,
     LOAD,
@@ -24,7 +24,7 @@ public enum ApplicationState {
     DISK_USAGE,
     INDEX_STATUS;
 
-    /** The name of a number, also of one that this table does not have. */
+    /** Returns the name of a state, or a placeholder for an unknown ordinal. */
     public static String name(int number) {
         ApplicationState[] all = values();
         return number >= 0 && number < all.length ? all[number].name() : "STATE_" + number;

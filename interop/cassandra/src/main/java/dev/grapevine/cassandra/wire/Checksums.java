@@ -5,11 +5,11 @@ import java.util.zip.CRC32;
 
 /** The checksums of Cassandra's handshake and frames ({@code net/Crc.java}). */
 final class Checksums {
-    private static final byte[] LEAD = {(byte) 0xFA, 0x2D, 0x55, (byte) 0xCA};
+    private static final byte[] INITIAL_BYTES = {(byte) 0xFA, 0x2D, 0x55, (byte) 0xCA};
 
     private Checksums() {}
 
-    /** The CRC24 of a frame's header: of the lowest {@code count} bytes of {@code header}, lowest first. */
+    /** Returns the CRC24 of the lowest {@code count} bytes of a frame header, least significant first. */
     static int crc24(long header, int count) {
         int crc = 0x87_5060;
         for (int i = 0; i < count; i++) {
@@ -22,11 +22,14 @@ final class Checksums {
         return crc;
     }
 
-    /** The CRC32 of {@code count} bytes from {@code at}, after four fixed ones. The buffer's position stays. */
-    static int crc32(ByteBuffer bytes, int at, int count) {
+    /**
+     * Returns the CRC32 of four fixed bytes followed by {@code count} bytes at {@code offset}. The position is
+     * unchanged.
+     */
+    static int crc32(ByteBuffer bytes, int offset, int count) {
         CRC32 crc = new CRC32();
-        crc.update(LEAD);
-        crc.update(bytes.slice(at, count));
+        crc.update(INITIAL_BYTES);
+        crc.update(bytes.slice(offset, count));
         return (int) crc.getValue();
     }
 }

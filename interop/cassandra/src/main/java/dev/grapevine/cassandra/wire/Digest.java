@@ -3,9 +3,9 @@ package dev.grapevine.cassandra.wire;
 import dev.grapevine.core.Address;
 
 /**
- * How much somebody knows of an endpoint.
+ * A gossip digest: how much of an endpoint's state the sender has.
  *
- * @param generation when the endpoint was started, seconds since 1970
- * @param maxVersion the highest version of its values and its heartbeat
+ * @param generation the endpoint's start time in seconds since the epoch
+ * @param maxVersion the highest version among its heartbeat and application states
  */
 public record Digest(Address endpoint, int generation, int maxVersion) {}

@@ -6,11 +6,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a node has published of itself, or the newer part of it ({@code gms/EndpointState.java}).
+ * A node's published state, or a delta of it ({@code gms/EndpointState.java}).
  *
- * @param generation when the node was started, seconds since 1970; {@code 0} if the sender only has it on record
+ * @param generation the node's start time in seconds since the epoch; {@code 0} for a saved endpoint
  * @param heartbeat the version of its last heartbeat
- * @param values by the number of their {@link ApplicationState}, also of unknown ones
+ * @param values by {@link ApplicationState} ordinal, including unknown ones
  */
 public record EndpointState(int generation, int heartbeat, SortedMap<Integer, VersionedValue> values) {
 
@@ -18,57 +18,55 @@ public record EndpointState(int generation, int heartbeat, SortedMap<Integer, Ve
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
     }
 
-    /** The value, or an empty text if there is none. */
+    /** Returns the value, or an empty string if it is absent. */
     public String value(ApplicationState state) {
         VersionedValue value = values.get(state.ordinal());
         return value == null ? "" : value.value();
     }
 
-    /** The value of STATUS; nodes keep two and may forget to renew the older one. */
+    /** Returns STATUS_WITH_PORT, or else the legacy STATUS, which nodes do not always keep current. */
     public String status() {
         String status = value(ApplicationState.STATUS_WITH_PORT);
         return status.isEmpty() ? value(ApplicationState.STATUS) : status;
     }
 
-    /** The highest version of the heartbeat and all values. */
+    /** Returns the highest version among the heartbeat and all values. */
     public int maxVersion() {
         int max = heartbeat;
-        for (VersionedValue each : values.values()) max = Math.max(max, each.version());
+        for (VersionedValue value : values.values()) max = Math.max(max, value.version());
         return max;
     }
 
-    /** How many characters all values have together. */
+    /** Returns the total length of all values. */
     public long length() {
         long length = 0;
-        for (VersionedValue each : values.values()) length += each.value().length();
+        for (VersionedValue value : values.values()) length += value.value().length();
         return length;
     }
 
-    /**
-     * This state with what is newer in {@code other}: all of it if its generation is higher, nothing if that is lower.
-     */
+    /** Merges the newer values of {@code other}. A higher generation replaces this state; a lower one is ignored. */
     public EndpointState merge(EndpointState other) {
         if (other.generation > generation) return other;
-        // Cassandra 6 knows from its log that a node has left, and leaves the version of that node's status as it was.
+        // Cassandra 6 learns of a leave from its metadata log and does not bump the version of the status.
         boolean hasLeft = other.status().startsWith("LEFT") && !status().startsWith("LEFT");
         if (other.generation < generation || other.maxVersion() <= maxVersion() && !hasLeft) return this;
         SortedMap<Integer, VersionedValue> merged = new TreeMap<>(values);
-        for (Map.Entry<Integer, VersionedValue> each : other.values.entrySet())
+        for (Map.Entry<Integer, VersionedValue> entry : other.values.entrySet())
             merged.merge(
-                    each.getKey(),
-                    each.getValue(),
-                    (mine, theirs) -> theirs.version() > mine.version()
-                                    || theirs.version() == mine.version()
-                                            && theirs.value().startsWith("LEFT")
-                            ? theirs
-                            : mine);
+                    entry.getKey(),
+                    entry.getValue(),
+                    (local, remote) -> remote.version() > local.version()
+                                    || remote.version() == local.version()
+                                            && remote.value().startsWith("LEFT")
+                            ? remote
+                            : local);
         return new EndpointState(generation, Math.max(heartbeat, other.heartbeat), merged);
     }
 
-    /** The heartbeat, and the values with a higher version than {@code version}. */
+    /** Returns the heartbeat and the values with a version above {@code version}. */
     public EndpointState newerThan(int version) {
         SortedMap<Integer, VersionedValue> newer = new TreeMap<>(values);
-        newer.values().removeIf(each -> each.version() <= version);
+        newer.values().removeIf(value -> value.version() <= version);
         return new EndpointState(generation, heartbeat, newer);
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.cassandra.wire;
 
-/** How the side that opens a link protects its frames, by the number in the handshake. */
+/** The frame format chosen by the initiator; the ordinal is the wire value. */
 public enum Framing {
     UNPROTECTED,
     LZ4,

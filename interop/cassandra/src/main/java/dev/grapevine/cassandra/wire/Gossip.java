@@ -13,77 +13,77 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The payloads of gossip messages ({@code gms/GossipDigestSyn.java} and its neighbors). */
+/** The payloads of gossip messages ({@code gms/GossipDigestSyn.java} and related classes). */
 public sealed interface Gossip {
-    /** More nodes than any cluster has. A message with more of them is refused. */
-    int MOST_ENDPOINTS = 20_000;
-    /** Cassandra 6 has 31 numbers for values. */
-    int MOST_VALUES = 100;
-    /** An address, a generation and a version. */
+    /** Far above any real cluster size; messages with more endpoints are rejected. */
+    int MAX_ENDPOINTS = 20_000;
+    /** Cassandra 6 has 31 application states. */
+    int MAX_VALUES = 100;
+    /** Minimum size of a digest: address, generation and version. */
     int DIGEST_BYTES = 15;
-    /** An address, a generation, a heartbeat and the number of values. */
+    /** Minimum size of a state: address, generation, heartbeat and value count. */
     int STATE_BYTES = 19;
-    /** A number, an empty text and a version. */
+    /** Minimum size of a value: ordinal, empty string and version. */
     int VALUE_BYTES = 10;
 
     /**
-     * Begins an exchange. Without digests it requests all that the receiver knows.
+     * Starts an exchange. Without digests (a shadow round) it requests the receiver's full state.
      *
-     * @param partitioner the full name of a Java class
+     * @param partitioner a fully qualified class name
      */
     record Syn(String cluster, String partitioner, List<Digest> digests) implements Gossip {}
 
     /**
-     * Answers a {@link Syn}.
+     * The response to a {@link Syn}.
      *
-     * @param digests what the sender requests: all that is newer than these
-     * @param states what is newer than the digests of the {@link Syn}
+     * @param digests requests everything newer than these
+     * @param states the state that is newer than the digests of the {@link Syn}
      */
     record Ack(List<Digest> digests, Map<Address, EndpointState> states) implements Gossip {}
 
-    /** Answers an {@link Ack}. */
+    /** The response to an {@link Ack}. */
     record Ack2(Map<Address, EndpointState> states) implements Gossip {}
 
     /** Reads the payload of a {@link Verb#GOSSIP_DIGEST_SYN}. */
-    static Syn syn(ByteBuffer from) {
-        return new Syn(Fields.utf(from), Fields.utf(from), digests(from));
+    static Syn syn(ByteBuffer in) {
+        return new Syn(Fields.utf(in), Fields.utf(in), digests(in));
     }
 
     /** Reads the payload of a {@link Verb#GOSSIP_DIGEST_ACK}. */
-    static Ack ack(ByteBuffer from) {
-        return new Ack(digests(from), states(from));
+    static Ack ack(ByteBuffer in) {
+        return new Ack(digests(in), states(in));
     }
 
     /** Reads the payload of a {@link Verb#GOSSIP_DIGEST_ACK2}. */
-    static Ack2 ack2(ByteBuffer from) {
-        return new Ack2(states(from));
+    static Ack2 ack2(ByteBuffer in) {
+        return new Ack2(states(in));
     }
 
-    private static List<Digest> digests(ByteBuffer from) {
-        int count = Fields.count(from, DIGEST_BYTES, MOST_ENDPOINTS);
+    private static List<Digest> digests(ByteBuffer in) {
+        int count = Fields.count(in, DIGEST_BYTES, MAX_ENDPOINTS);
         List<Digest> digests = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) digests.add(new Digest(Fields.address(from), Wire.i32(from), Wire.i32(from)));
+        for (int i = 0; i < count; i++) digests.add(new Digest(Fields.address(in), Wire.i32(in), Wire.i32(in)));
         return digests;
     }
 
-    private static Map<Address, EndpointState> states(ByteBuffer from) {
-        int count = Fields.count(from, STATE_BYTES, MOST_ENDPOINTS);
+    private static Map<Address, EndpointState> states(ByteBuffer in) {
+        int count = Fields.count(in, STATE_BYTES, MAX_ENDPOINTS);
         Map<Address, EndpointState> states = new LinkedHashMap<>();
-        for (int i = 0; i < count; i++) states.put(Fields.address(from), state(from));
+        for (int i = 0; i < count; i++) states.put(Fields.address(in), state(in));
         return states;
     }
 
     /** Reads one state; since version 13 it is the payload of a {@link Verb#GOSSIP_SHUTDOWN}. */
-    static EndpointState state(ByteBuffer from) {
-        int generation = Wire.i32(from);
-        int heartbeat = Wire.i32(from);
+    static EndpointState state(ByteBuffer in) {
+        int generation = Wire.i32(in);
+        int heartbeat = Wire.i32(in);
         TreeMap<Integer, VersionedValue> values = new TreeMap<>();
-        for (int i = Fields.count(from, VALUE_BYTES, MOST_VALUES); i > 0; i--)
-            values.put(Wire.i32(from), new VersionedValue(Fields.utf(from), Wire.i32(from)));
+        for (int i = Fields.count(in, VALUE_BYTES, MAX_VALUES); i > 0; i--)
+            values.put(Wire.i32(in), new VersionedValue(Fields.utf(in), Wire.i32(in)));
         return new EndpointState(generation, heartbeat, values);
     }
 
-    /** The number of the message that carries this payload. */
+    /** Returns the verb of the message that carries this payload. */
     default int verb() {
         return switch (this) {
             case Syn syn -> Verb.GOSSIP_DIGEST_SYN;
@@ -92,50 +92,49 @@ public sealed interface Gossip {
         };
     }
 
-    /** The bytes of this payload. */
     default byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream to = new DataOutputStream(bytes);
+        DataOutputStream out = new DataOutputStream(bytes);
         try {
             switch (this) {
                 case Syn(String cluster, String partitioner, List<Digest> digests) -> {
-                    to.writeUTF(cluster);
-                    to.writeUTF(partitioner);
-                    write(to, digests);
+                    out.writeUTF(cluster);
+                    out.writeUTF(partitioner);
+                    write(out, digests);
                 }
                 case Ack(List<Digest> digests, Map<Address, EndpointState> states) -> {
-                    write(to, digests);
-                    write(to, states);
+                    write(out, digests);
+                    write(out, states);
                 }
-                case Ack2(Map<Address, EndpointState> states) -> write(to, states);
+                case Ack2(Map<Address, EndpointState> states) -> write(out, states);
             }
-        } catch (IOException tooLong) { // a text of more than 65,535 bytes
-            throw new UncheckedIOException(tooLong);
+        } catch (IOException e) { // a string longer than 65,535 bytes
+            throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
     }
 
-    private static void write(DataOutputStream to, List<Digest> digests) throws IOException {
-        to.writeInt(digests.size());
-        for (Digest each : digests) {
-            to.write(Fields.bytes(each.endpoint()));
-            to.writeInt(each.generation());
-            to.writeInt(each.maxVersion());
+    private static void write(DataOutputStream out, List<Digest> digests) throws IOException {
+        out.writeInt(digests.size());
+        for (Digest digest : digests) {
+            out.write(Fields.bytes(digest.endpoint()));
+            out.writeInt(digest.generation());
+            out.writeInt(digest.maxVersion());
         }
     }
 
-    private static void write(DataOutputStream to, Map<Address, EndpointState> states) throws IOException {
-        to.writeInt(states.size());
-        for (Map.Entry<Address, EndpointState> each : states.entrySet()) {
-            EndpointState state = each.getValue();
-            to.write(Fields.bytes(each.getKey()));
-            to.writeInt(state.generation());
-            to.writeInt(state.heartbeat());
-            to.writeInt(state.values().size());
+    private static void write(DataOutputStream out, Map<Address, EndpointState> states) throws IOException {
+        out.writeInt(states.size());
+        for (Map.Entry<Address, EndpointState> entry : states.entrySet()) {
+            EndpointState state = entry.getValue();
+            out.write(Fields.bytes(entry.getKey()));
+            out.writeInt(state.generation());
+            out.writeInt(state.heartbeat());
+            out.writeInt(state.values().size());
             for (Map.Entry<Integer, VersionedValue> value : state.values().entrySet()) {
-                to.writeInt(value.getKey());
-                to.writeUTF(value.getValue().value());
-                to.writeInt(value.getValue().version());
+                out.writeInt(value.getKey());
+                out.writeUTF(value.getValue().value());
+                out.writeInt(value.getValue().version());
             }
         }
     }

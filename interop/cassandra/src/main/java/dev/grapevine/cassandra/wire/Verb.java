@@ -1,6 +1,6 @@
 package dev.grapevine.cassandra.wire;
 
-/** The numbers of the messages that we speak ({@code net/Verb.java}). A reader skips all others by their size. */
+/** The ids of the supported verbs ({@code net/Verb.java}). Readers skip other messages by their size. */
 public final class Verb {
     public static final int GOSSIP_DIGEST_SYN = 14;
     public static final int GOSSIP_DIGEST_ACK = 15;

@@ -1,8 +1,8 @@
 package dev.grapevine.cassandra.wire;
 
 /**
- * One value that a node publishes of itself.
+ * The value of an application state.
  *
- * @param version from the node's counter for all its values and heartbeats; newer is higher
+ * @param version from the node's single counter for all values and heartbeats; higher is newer
  */
 public record VersionedValue(String value, int version) {}

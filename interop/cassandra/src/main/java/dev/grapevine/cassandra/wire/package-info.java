@@ -1,4 +1,4 @@
-/** The bytes between Cassandra's nodes: handshake, frames, messages and the gossip inside them. */
+/** Cassandra's internode wire format: handshake, frames, messages and gossip payloads. */
 @NullMarked
 package dev.grapevine.cassandra.wire;
 

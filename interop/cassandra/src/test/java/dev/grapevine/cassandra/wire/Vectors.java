@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Bytes and values of real nodes; README.md among them says which. */
+/** Loads the bytes and values captured from real nodes; the README next to them lists their sources. */
 public final class Vectors {
     private static final String FOLDER = "/vectors/cassandra/";
 
@@ -22,8 +22,8 @@ public final class Vectors {
     public static String text(String file) {
         try (InputStream in = Vectors.class.getResourceAsStream(FOLDER + file)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -31,20 +31,20 @@ public final class Vectors {
         return ByteBuffer.wrap(HexFormat.of().parseHex(text(name + ".hex").replaceAll("\\s", "")));
     }
 
-    /** A frame of a link with LZ4 that holds whole messages. */
-    public static ByteBuffer lz4(byte[] packed, int size) {
-        ByteBuffer frame = ByteBuffer.allocate(packed.length + 12).order(ByteOrder.LITTLE_ENDIAN);
-        long header = packed.length | (long) size << 17 | 1L << 34;
-        frame.putLong(header | (long) Checksums.crc24(header, 5) << 40).put(packed);
-        return frame.putInt(Checksums.crc32(frame, 8, packed.length)).flip().order(ByteOrder.BIG_ENDIAN);
+    /** Builds a self-contained LZ4 frame. */
+    public static ByteBuffer lz4(byte[] compressed, int size) {
+        ByteBuffer frame = ByteBuffer.allocate(compressed.length + 12).order(ByteOrder.LITTLE_ENDIAN);
+        long header = compressed.length | (long) size << 17 | 1L << 34;
+        frame.putLong(header | (long) Checksums.crc24(header, 5) << 40).put(compressed);
+        return frame.putInt(Checksums.crc32(frame, 8, compressed.length)).flip().order(ByteOrder.BIG_ENDIAN);
     }
 
-    /** The names and descriptions of all captured bytes. */
+    /** Returns the name and description of every captured vector. */
     static Stream<String[]> described() {
         return rows("## Files").stream().map(row -> new String[] {row.get(0).replace(".hex", ""), row.get(2)});
     }
 
-    /** The rows of the first table after {@code heading}. */
+    /** Returns the rows of the first table after {@code heading}. */
     public static List<List<String>> rows(String heading) {
         String all = text("README.md");
         String table = all.substring(all.indexOf("|--", all.indexOf(heading)));
@@ -57,7 +57,7 @@ public final class Vectors {
         return rows;
     }
 
-    /** What {@code pattern} finds in a description. */
+    /** Returns the first group that {@code pattern} matches in a description. */
     static String find(String pattern, String description) {
         Matcher found = Pattern.compile(pattern).matcher(description);
         if (!found.find()) throw new AssertionError(pattern + " is not in " + description);

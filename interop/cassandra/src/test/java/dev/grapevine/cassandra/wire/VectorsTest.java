@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Reads all that real nodes sent, compares it with its description, and writes it again. */
+/** Decodes every captured vector, compares it with its description, and encodes it again. */
 class VectorsTest {
     private static final int LIMIT = 1 << 20;
 
-    private record Decoded(String name, List<Message> messages, long damaged) {}
+    private record Decoded(String name, List<Message> messages, long corrupt) {}
 
     private static Decoded read(String name, ByteBuffer bytes, int step) {
         FrameReader reader = new FrameReader(name.contains("lz4") ? Framing.LZ4 : Framing.CRC, LIMIT);
@@ -43,15 +43,15 @@ class VectorsTest {
                                     .put(message.payload())
                                     .flip())));
         }
-        return new Decoded(name, messages, reader.damaged());
+        return new Decoded(name, messages, reader.corruptFrames());
     }
 
     static Stream<String[]> handshakes() {
-        return Vectors.described().filter(each -> each[0].matches("v.*(initiate|accept).*"));
+        return Vectors.described().filter(row -> row[0].matches("v.*(initiate|accept).*"));
     }
 
     static Stream<String[]> frames() {
-        return Vectors.described().filter(each -> each[0].matches("v.*") && !each[0].matches("v.*(initiate|accept).*"));
+        return Vectors.described().filter(row -> row[0].matches("v.*") && !row[0].matches("v.*(initiate|accept).*"));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -70,7 +70,7 @@ class VectorsTest {
         assertThat(String.format(
                         "type=%d stream=%d framing=%d request=%d min=%d max=%d from=%s",
                         initiate.kind().ordinal(),
-                        initiate.kind() == LinkKind.STREAMING ? 1 : 0,
+                        initiate.kind() == ConnectionType.STREAMING ? 1 : 0,
                         initiate.framing().ordinal(),
                         initiate.requested(),
                         initiate.min(),
@@ -108,7 +108,7 @@ class VectorsTest {
         assertThat(payload.hasRemaining()).isFalse();
         assertThat(described(gossip)).isEqualTo(Vectors.find("len=\\d+ (.*)", description));
         assertThat(gossip.verb()).isEqualTo(message.verb());
-        // Real nodes write values in any order, so compare what the bytes mean.
+        // Real nodes write values in any order, so compare the decoded forms.
         byte[] written = gossip.encode();
         assertThat(written).hasSize(message.payload().remaining());
         assertThat(
@@ -120,7 +120,7 @@ class VectorsTest {
                 .isEqualTo(gossip);
     }
 
-    /** In the words of the vectors' README. */
+    /** Formats a payload as in the vectors' README. */
     private static String described(Gossip gossip) {
         return switch (gossip) {
             case Gossip.Syn syn ->
@@ -132,13 +132,13 @@ class VectorsTest {
 
     private static String digests(List<Digest> digests) {
         return digests.stream()
-                .map(each -> "(" + address(each.endpoint()) + ", " + each.generation() + ", " + each.maxVersion() + ")")
+                .map(digest -> "(" + address(digest.endpoint()) + ", " + digest.generation() + ", " + digest.maxVersion() + ")")
                 .collect(Collectors.joining(", ", "[", "]"));
     }
 
     private static String states(Map<Address, EndpointState> states) {
         return states.entrySet().stream()
-                .map(each -> address(each.getKey()) + ": '" + state(each.getValue()) + "'")
+                .map(entry -> address(entry.getKey()) + ": '" + state(entry.getValue()) + "'")
                 .collect(Collectors.joining(", ", "{", "}"));
     }
 
@@ -149,8 +149,8 @@ class VectorsTest {
     private static String state(EndpointState state) {
         return "gen=" + state.generation() + " hb=" + state.heartbeat() + " "
                 + state.values().entrySet().stream()
-                        .map(each -> ApplicationState.name(each.getKey()) + ":"
-                                + each.getValue().version() + ":" + value(each.getKey(), each.getValue()))
+                        .map(entry -> ApplicationState.name(entry.getKey()) + ":"
+                                + entry.getValue().version() + ":" + value(entry.getKey(), entry.getValue()))
                         .collect(Collectors.joining(", ", "{", "}"));
     }
 
@@ -163,11 +163,11 @@ class VectorsTest {
     }
 
     @Test
-    void aDamagedFrameIsSkippedAndADamagedHeaderEndsTheLink() {
+    void aCorruptPayloadIsSkippedAndACorruptHeaderIsFatal() {
         assertThat(read("", Vectors.bytes("frame-good-echo"), LIMIT).messages).hasSize(1);
-        Decoded damaged = read("", Vectors.bytes("frame-bad-crc32"), LIMIT);
-        assertThat(damaged.messages).isEmpty();
-        assertThat(damaged.damaged).isEqualTo(1);
+        Decoded corrupt = read("", Vectors.bytes("frame-bad-crc32"), LIMIT);
+        assertThat(corrupt.messages).isEmpty();
+        assertThat(corrupt.corrupt).isEqualTo(1);
         assertThatThrownBy(() -> read("", Vectors.bytes("frame-bad-crc24"), LIMIT))
                 .isInstanceOf(MalformedPacketException.class);
         assertThat(read("", Vectors.bytes("frame-unknown-verb"), LIMIT).messages)
@@ -176,41 +176,41 @@ class VectorsTest {
         assertThatThrownBy(() -> Initiate.decode(Vectors.bytes("initiate-bad-crc")))
                 .isInstanceOf(MalformedPacketException.class);
         assertThatThrownBy(() -> Initiate.decode(ByteBuffer.wrap(new byte[] {0x16, 3})))
-                .as("TLS is refused at its first byte")
+                .as("TLS is rejected at its first byte")
                 .isInstanceOf(MalformedPacketException.class);
     }
 
-    /** No message arrives from a frame in which one byte is wrong, or that has not arrived whole. */
+    /** A truncated frame, or one with a corrupt byte, never yields a message. */
     @ParameterizedTest(name = "{0}")
     @MethodSource("frames")
-    void everyDamageIsNoticed(String name, String description) {
+    void detectsEveryCorruptByte(String name, String description) {
         ByteBuffer bytes = Vectors.bytes(name);
-        for (int at = 0; at < bytes.limit(); at++) {
-            assertThat(read(name, bytes.slice(0, at), LIMIT).messages).isEmpty();
-            ByteBuffer damaged =
+        for (int offset = 0; offset < bytes.limit(); offset++) {
+            assertThat(read(name, bytes.slice(0, offset), LIMIT).messages).isEmpty();
+            ByteBuffer corrupt =
                     ByteBuffer.allocate(bytes.limit()).put(bytes.duplicate()).flip();
-            damaged.put(at, (byte) (damaged.get(at) ^ 1 << at % 8));
+            corrupt.put(offset, (byte) (corrupt.get(offset) ^ 1 << offset % 8));
             try {
-                Decoded decoded = read(name, damaged, LIMIT);
+                Decoded decoded = read(name, corrupt, LIMIT);
                 assertThat(decoded.messages).isEmpty();
-                assertThat(decoded.damaged).isEqualTo(1);
-            } catch (MalformedPacketException malformed) {
-                assertThat(at).as("only a damaged header ends the link").isLessThan(name.contains("lz4") ? 8 : 6);
+                assertThat(decoded.corrupt).isEqualTo(1);
+            } catch (MalformedPacketException e) {
+                assertThat(offset).as("only a damaged header ends the link").isLessThan(name.contains("lz4") ? 8 : 6);
             }
         }
     }
 
     @Test
-    void largeMessagesTravelInPiecesWithinTheirLimit() {
+    void largeMessagesAreFragmentedAndLimited() {
         byte[] payload = new byte[400_000];
         new SplittableRandom(1).nextBytes(payload);
         ByteBuffer bytes = Message.of(1, 2, 3, 15, payload).encode();
         Message message = read("", bytes.duplicate(), 65_000).messages.getFirst();
         assertThat(message.payload()).isEqualTo(ByteBuffer.wrap(payload));
-        bytes.put(200_000, (byte) ~bytes.get(200_000)); // in the second piece
-        Decoded damaged = read("", bytes.duplicate(), 65_000);
-        assertThat(damaged.messages).isEmpty();
-        assertThat(damaged.damaged).isEqualTo(1);
+        bytes.put(200_000, (byte) ~bytes.get(200_000)); // in the second fragment
+        Decoded corrupt = read("", bytes.duplicate(), 65_000);
+        assertThat(corrupt.messages).isEmpty();
+        assertThat(corrupt.corrupt).isEqualTo(1);
         ByteBuffer tooLarge = Message.of(1, 2, 3, 15, new byte[LIMIT]).encode();
         assertThatThrownBy(() -> read("", tooLarge, LIMIT)).isInstanceOf(MalformedPacketException.class);
     }
@@ -244,13 +244,13 @@ class VectorsTest {
     }
 
     @Test
-    void hostileBytesAreRefusedCheaply() {
-        List<String> names = frames().map(each -> each[0]).toList();
+    void rejectsCorruptPayloads() {
+        List<String> names = frames().map(vector -> vector[0]).toList();
         List<Message> messages = names.stream()
-                .map(each -> read(each, Vectors.bytes(each), LIMIT).messages.getFirst())
+                .map(vector -> read(vector, Vectors.bytes(vector), LIMIT).messages.getFirst())
                 .toList();
         SplittableRandom random = new SplittableRandom(7);
-        int refused = 0;
+        int rejected = 0;
         for (int round = 0; round < 20_000; round++) {
             int chosen = random.nextInt(names.size());
             String name = names.get(chosen);
@@ -263,10 +263,10 @@ class VectorsTest {
                 if (name.contains("syn")) Gossip.syn(payload);
                 else if (name.contains("ack2")) Gossip.ack2(payload);
                 else Gossip.ack(payload);
-            } catch (MalformedPacketException malformed) {
-                refused++;
+            } catch (MalformedPacketException e) {
+                rejected++;
             }
         }
-        assertThat(refused).isPositive();
+        assertThat(rejected).isPositive();
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.redis.bus;
 
-/** A peer sent bytes that are no message. Has no stack trace, since strangers can cause many. */
+/** Thrown for an invalid bus message. It has no stack trace, since untrusted peers can cause many. */
 public final class BadMessageException extends Exception {
     private static final long serialVersionUID = 1;
 

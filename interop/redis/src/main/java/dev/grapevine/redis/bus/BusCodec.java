@@ -2,7 +2,7 @@ package dev.grapevine.redis.bus;
 
 import dev.grapevine.redis.bus.Message.Body;
 import dev.grapevine.redis.bus.Message.Entry;
-import dev.grapevine.redis.bus.Message.Greeting;
+import dev.grapevine.redis.bus.Message.GossipType;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -11,11 +11,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Reads and writes messages of the bus, version 1, as {@code cluster_legacy.h} of Redis and Valkey lays them out. All
- * numbers are in network order. A message must be exactly as long as its parts say.
+ * Encodes and decodes cluster bus messages, version 1, as laid out in {@code cluster_legacy.h} of Redis and Valkey.
+ * Integers are big-endian. A message's length must exactly match its content.
  */
 public final class BusCodec {
-    /** The length of an id in characters: digits and small letters. */
+    /** The length of a node id, which consists of digits and lowercase letters. */
     public static final int ID_BYTES = 40;
 
     /** The length of a message without a body. */
@@ -29,7 +29,7 @@ public final class BusCodec {
     private static final int IP_BYTES = 46;
     private static final int ENTRY_BYTES = 104;
 
-    // Types of messages.
+    // Message types.
     private static final int FAIL = 3;
     static final int PUBLISH = 4;
     private static final int VOTE_REQUEST = 5;
@@ -41,7 +41,7 @@ public final class BusCodec {
 
     private BusCodec() {}
 
-    /** The next bytes of a message, each length checked against what is there. */
+    /** Reads a frame with bounds checks. */
     private static final class Cursor {
         private final ByteBuffer frame;
 
@@ -49,18 +49,18 @@ public final class BusCodec {
             this.frame = frame;
         }
 
-        /** The position before the next {@code bytes} bytes, which are skipped. */
+        /** Skips {@code bytes} bytes and returns their start offset. */
         int skip(long bytes) throws BadMessageException {
-            int at = frame.position();
+            int offset = frame.position();
             if (bytes < 0 || bytes > frame.remaining())
-                throw new BadMessageException("a part of " + bytes + " bytes where " + frame.remaining() + " are left");
-            frame.position(at + (int) bytes);
-            return at;
+                throw new BadMessageException("need " + bytes + " bytes but only " + frame.remaining() + " remain");
+            frame.position(offset + (int) bytes);
+            return offset;
         }
 
         String id() throws BadMessageException {
             String id = text(frame, skip(ID_BYTES), ID_BYTES);
-            if (!Message.isId(id)) throw new BadMessageException("an id that is none");
+            if (!Message.isId(id)) throw new BadMessageException("invalid node id");
             return id;
         }
 
@@ -69,25 +69,25 @@ public final class BusCodec {
         }
 
         ByteBuffer copy(long bytes) throws BadMessageException {
-            int at = skip(bytes);
+            int offset = skip(bytes);
             byte[] copy = new byte[(int) bytes];
-            frame.get(at, copy);
+            frame.get(offset, copy);
             return ByteBuffer.wrap(copy).asReadOnlyBuffer();
         }
     }
 
     /**
-     * Reads a whole message.
+     * Decodes a message.
      *
-     * @param frame from the signature to the last byte
-     * @throws BadMessageException if it is none; then nothing in it may be used
+     * @param frame the complete message, starting at the signature
+     * @throws BadMessageException if it is invalid
      */
     public static Message decode(ByteBuffer frame) throws BadMessageException {
         Cursor cursor = new Cursor(frame);
         int start = cursor.skip(LIGHT_BYTES);
         if (frame.getInt(start) != SIGNATURE || frame.getInt(start + 4) != frame.limit() - start)
-            throw new BadMessageException("a wrong signature or length");
-        if (u16(frame, start + 8) != VERSION) throw new BadMessageException("version " + u16(frame, start + 8));
+            throw new BadMessageException("invalid signature or length");
+        if (u16(frame, start + 8) != VERSION) throw new BadMessageException("unsupported version " + u16(frame, start + 8));
         int type = u16(frame, start + 12);
         Header header = null;
         Body body;
@@ -96,30 +96,30 @@ public final class BusCodec {
         } else {
             cursor.skip(HEADER_BYTES - LIGHT_BYTES);
             header = header(frame, start);
-            body = type < Greeting.values().length ? gossip(header, type, start, cursor) : body(type, cursor);
+            body = type < GossipType.values().length ? gossip(header, type, start, cursor) : body(type, cursor);
         }
-        if (frame.hasRemaining()) throw new BadMessageException(frame.remaining() + " bytes too many");
+        if (frame.hasRemaining()) throw new BadMessageException(frame.remaining() + " trailing bytes");
         return new Message(header, body);
     }
 
-    private static Header header(ByteBuffer frame, int at) throws BadMessageException {
-        String sender = text(frame, at + 40, ID_BYTES);
-        String master = text(frame, at + 2128, ID_BYTES);
-        if (!master.isEmpty() && !Message.isId(master)) throw new BadMessageException("a master's id that is none");
+    private static Header header(ByteBuffer frame, int offset) throws BadMessageException {
+        String sender = text(frame, offset + 40, ID_BYTES);
+        String master = text(frame, offset + 2128, ID_BYTES);
+        if (!master.isEmpty() && !Message.isId(master)) throw new BadMessageException("invalid master id");
         return new Header(
-                u16(frame, at + 10),
-                frame.getLong(at + 16),
-                frame.getLong(at + 24),
-                frame.getLong(at + 32),
+                u16(frame, offset + 10),
+                frame.getLong(offset + 16),
+                frame.getLong(offset + 24),
+                frame.getLong(offset + 32),
                 Message.isId(sender) ? sender : "",
-                BitSet.valueOf(frame.slice(at + 80, SLOT_BYTES)),
+                BitSet.valueOf(frame.slice(offset + 80, SLOT_BYTES)),
                 master,
-                text(frame, at + 2168, IP_BYTES),
-                u16(frame, at + 2246),
-                u16(frame, at + 2248),
-                u16(frame, at + 2250),
-                frame.get(at + 2252) != 0,
-                frame.get(at + 2253) & 0xFF);
+                text(frame, offset + 2168, IP_BYTES),
+                u16(frame, offset + 2246),
+                u16(frame, offset + 2248),
+                u16(frame, offset + 2250),
+                frame.get(offset + 2252) != 0,
+                frame.get(offset + 2253) & 0xFF);
     }
 
     private static Body gossip(Header header, int type, int start, Cursor cursor) throws BadMessageException {
@@ -127,34 +127,34 @@ public final class BusCodec {
         int count = u16(frame, start + 14);
         int first = cursor.skip((long) count * ENTRY_BYTES);
         List<Entry> entries = new ArrayList<>(count);
-        boolean spoiled = false;
-        for (int at = first; at < first + count * ENTRY_BYTES; at += ENTRY_BYTES) {
-            String node = text(frame, at, ID_BYTES);
-            spoiled |= !Message.isId(node);
-            if (frame.get(at + 48 + IP_BYTES - 1) != 0) continue;
+        boolean invalidId = false;
+        for (int offset = first; offset < first + count * ENTRY_BYTES; offset += ENTRY_BYTES) {
+            String node = text(frame, offset, ID_BYTES);
+            invalidId |= !Message.isId(node);
+            if (frame.get(offset + 48 + IP_BYTES - 1) != 0) continue;
             entries.add(new Entry(
                     node,
-                    frame.getInt(at + 40) & 0xFFFF_FFFFL,
-                    frame.getInt(at + 44) & 0xFFFF_FFFFL,
-                    text(frame, at + 48, IP_BYTES),
-                    u16(frame, at + 94),
-                    u16(frame, at + 96),
-                    u16(frame, at + 98),
-                    u16(frame, at + 100)));
+                    frame.getInt(offset + 40) & 0xFFFF_FFFFL,
+                    frame.getInt(offset + 44) & 0xFFFF_FFFFL,
+                    text(frame, offset + 48, IP_BYTES),
+                    u16(frame, offset + 94),
+                    u16(frame, offset + 96),
+                    u16(frame, offset + 98),
+                    u16(frame, offset + 100)));
         }
-        if (spoiled) entries.clear(); // a sender that has one such id may have made up the others
+        if (invalidId) entries.clear(); // one invalid id makes the whole section untrustworthy
         List<Extension> extensions = new ArrayList<>();
-        if (header.has(Header.EXTENSIBLE))
-            for (int left = u16(frame, start + 2214); left > 0; left--) {
-                int at = cursor.skip(Extension.HEAD_BYTES);
-                long length = frame.getInt(at) & 0xFFFF_FFFFL;
+        if (header.has(Header.EXT_DATA))
+            for (int remaining = u16(frame, start + 2214); remaining > 0; remaining--) {
+                int offset = cursor.skip(Extension.HEAD_BYTES);
+                long length = frame.getInt(offset) & 0xFFFF_FFFFL;
                 if (length < Extension.HEAD_BYTES || length % 8 != 0)
-                    throw new BadMessageException("an extension of " + length + " bytes");
-                Extension extension = new Extension(u16(frame, at + 4), cursor.copy(length - Extension.HEAD_BYTES));
+                    throw new BadMessageException("invalid extension length " + length);
+                Extension extension = new Extension(u16(frame, offset + 4), cursor.copy(length - Extension.HEAD_BYTES));
                 extension.check();
                 extensions.add(extension);
             }
-        return new Message.Gossip(Greeting.values()[type], entries, extensions, count - entries.size());
+        return new Message.Gossip(GossipType.values()[type], entries, extensions, count - entries.size());
     }
 
     private static Body body(int type, Cursor cursor) throws BadMessageException {
@@ -162,52 +162,52 @@ public final class BusCodec {
         return switch (type) {
             case FAIL -> new Message.Fail(cursor.id());
             case PUBLISH, PUBLISH_SHARDED -> {
-                int at = cursor.skip(8);
+                int offset = cursor.skip(8);
                 yield new Message.Publish(
                         type == PUBLISH_SHARDED,
-                        cursor.copy(frame.getInt(at) & 0xFFFF_FFFFL),
-                        cursor.copy(frame.getInt(at + 4) & 0xFFFF_FFFFL));
+                        cursor.copy(frame.getInt(offset) & 0xFFFF_FFFFL),
+                        cursor.copy(frame.getInt(offset + 4) & 0xFFFF_FFFFL));
             }
             case VOTE_REQUEST -> new Message.VoteRequest();
             case VOTE -> new Message.Vote();
             case UPDATE -> new Message.Update(frame.getLong(cursor.skip(8)), cursor.id(), cursor.slots());
             case START_FAILOVER -> new Message.StartFailover();
             case MODULE -> {
-                int at = cursor.skip(13);
+                int offset = cursor.skip(13);
                 yield new Message.Module(
-                        frame.getLong(at), frame.get(at + 12) & 0xFF, cursor.copy(frame.getInt(at + 8) & 0xFFFF_FFFFL));
+                        frame.getLong(offset), frame.get(offset + 12) & 0xFF, cursor.copy(frame.getInt(offset + 8) & 0xFFFF_FFFFL));
             }
-            default -> throw new BadMessageException("the unknown type " + type);
+            default -> throw new BadMessageException("unknown message type " + type);
         };
     }
 
-    /** Writes a message into a new buffer. */
+    /** Encodes a message into a new buffer. */
     public static ByteBuffer encode(Message message) {
         Header header = message.header();
         int headBytes = header == null ? LIGHT_BYTES : HEADER_BYTES;
         int size = headBytes + bytes(message.body());
-        ByteBuffer to = ByteBuffer.allocate(size).order(ByteOrder.BIG_ENDIAN);
-        to.putInt(0, SIGNATURE).putInt(4, size).putShort(8, (short) VERSION);
-        to.putShort(12, (short) (type(message.body()) | (header == null ? LIGHT : 0)));
-        if (header != null) header(header, to);
-        return body(message.body(), to.position(headBytes)).flip();
+        ByteBuffer out = ByteBuffer.allocate(size).order(ByteOrder.BIG_ENDIAN);
+        out.putInt(0, SIGNATURE).putInt(4, size).putShort(8, (short) VERSION);
+        out.putShort(12, (short) (type(message.body()) | (header == null ? LIGHT : 0)));
+        if (header != null) header(header, out);
+        return body(message.body(), out.position(headBytes)).flip();
     }
 
-    private static void header(Header header, ByteBuffer to) {
-        to.putShort(10, (short) header.port());
-        to.putLong(16, header.currentEpoch()).putLong(24, header.configEpoch()).putLong(32, header.offset());
-        text(header.sender(), to, 40);
-        to.put(80, header.slots().toByteArray());
-        text(header.master(), to, 2128);
-        text(header.ip(), to, 2168);
-        to.putShort(2246, (short) header.plainPort()).putShort(2248, (short) header.busPort());
-        to.putShort(2250, (short) header.flags());
-        to.put(2252, (byte) (header.isDown() ? 1 : 0)).put(2253, (byte) header.marks());
+    private static void header(Header header, ByteBuffer out) {
+        out.putShort(10, (short) header.port());
+        out.putLong(16, header.currentEpoch()).putLong(24, header.configEpoch()).putLong(32, header.offset());
+        text(header.sender(), out, 40);
+        out.put(80, header.slots().toByteArray());
+        text(header.master(), out, 2128);
+        text(header.ip(), out, 2168);
+        out.putShort(2246, (short) header.plainPort()).putShort(2248, (short) header.busPort());
+        out.putShort(2250, (short) header.flags());
+        out.put(2252, (byte) (header.isDown() ? 1 : 0)).put(2253, (byte) header.messageFlags());
     }
 
     private static int type(Body body) {
         return switch (body) {
-            case Message.Gossip gossip -> gossip.greeting().ordinal();
+            case Message.Gossip gossip -> gossip.type().ordinal();
             case Message.Fail fail -> FAIL;
             case Message.Publish publish -> publish.isSharded() ? PUBLISH_SHARDED : PUBLISH;
             case Message.VoteRequest request -> VOTE_REQUEST;
@@ -222,8 +222,8 @@ public final class BusCodec {
         return switch (body) {
             case Message.Gossip gossip -> {
                 int bytes = gossip.entries().size() * ENTRY_BYTES;
-                for (Extension each : gossip.extensions())
-                    bytes += Extension.HEAD_BYTES + each.data().limit();
+                for (Extension extension : gossip.extensions())
+                    bytes += Extension.HEAD_BYTES + extension.data().limit();
                 yield bytes;
             }
             case Message.Fail fail -> ID_BYTES;
@@ -237,65 +237,65 @@ public final class BusCodec {
         };
     }
 
-    private static ByteBuffer body(Body body, ByteBuffer to) {
+    private static ByteBuffer body(Body body, ByteBuffer out) {
         switch (body) {
             case Message.Gossip gossip -> {
-                to.putShort(14, (short) gossip.entries().size());
-                to.putShort(2214, (short) gossip.extensions().size());
-                for (Entry each : gossip.entries()) {
-                    int at = to.position();
-                    text(each.node(), to, at);
-                    to.putInt(at + 40, (int) each.pingSent()).putInt(at + 44, (int) each.pongReceived());
-                    text(each.ip(), to, at + 48);
-                    to.putShort(at + 94, (short) each.port()).putShort(at + 96, (short) each.busPort());
-                    to.putShort(at + 98, (short) each.flags()).putShort(at + 100, (short) each.plainPort());
-                    to.position(at + ENTRY_BYTES);
+                out.putShort(14, (short) gossip.entries().size());
+                out.putShort(2214, (short) gossip.extensions().size());
+                for (Entry entry : gossip.entries()) {
+                    int offset = out.position();
+                    text(entry.node(), out, offset);
+                    out.putInt(offset + 40, (int) entry.pingSent()).putInt(offset + 44, (int) entry.pongReceived());
+                    text(entry.ip(), out, offset + 48);
+                    out.putShort(offset + 94, (short) entry.port()).putShort(offset + 96, (short) entry.busPort());
+                    out.putShort(offset + 98, (short) entry.flags()).putShort(offset + 100, (short) entry.plainPort());
+                    out.position(offset + ENTRY_BYTES);
                 }
-                for (Extension each : gossip.extensions()) {
-                    to.putInt(Extension.HEAD_BYTES + each.data().limit());
-                    to.putShort((short) each.type())
+                for (Extension entry : gossip.extensions()) {
+                    out.putInt(Extension.HEAD_BYTES + entry.data().limit());
+                    out.putShort((short) entry.type())
                             .putShort((short) 0)
-                            .put(each.data().duplicate());
+                            .put(entry.data().duplicate());
                 }
             }
-            case Message.Fail(String node) -> id(node, to);
+            case Message.Fail(String node) -> id(node, out);
             case Message.Publish(boolean sharded, ByteBuffer channel, ByteBuffer message) ->
-                to.putInt(channel.limit())
+                out.putInt(channel.limit())
                         .putInt(message.limit())
                         .put(channel.duplicate())
                         .put(message.duplicate());
             case Message.Update(long configEpoch, String node, BitSet slots) -> {
-                id(node, to.putLong(configEpoch));
-                to.put(to.position(), slots.toByteArray()).position(to.position() + SLOT_BYTES);
+                id(node, out.putLong(configEpoch));
+                out.put(out.position(), slots.toByteArray()).position(out.position() + SLOT_BYTES);
             }
             case Message.Module(long module, int type, ByteBuffer payload) ->
-                to.putLong(module).putInt(payload.limit()).put((byte) type).put(payload.duplicate());
+                out.putLong(module).putInt(payload.limit()).put((byte) type).put(payload.duplicate());
             case Message.VoteRequest request -> {}
             case Message.Vote vote -> {}
             case Message.StartFailover start -> {}
         }
-        return to;
+        return out;
     }
 
-    private static void id(String id, ByteBuffer to) {
-        text(id, to, to.position());
-        to.position(to.position() + ID_BYTES);
+    private static void id(String id, ByteBuffer out) {
+        text(id, out, out.position());
+        out.position(out.position() + ID_BYTES);
     }
 
-    private static void text(String text, ByteBuffer to, int at) {
-        to.put(at, text.getBytes(StandardCharsets.ISO_8859_1));
+    private static void text(String text, ByteBuffer out, int offset) {
+        out.put(offset, text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** The characters before the first zero byte, or all {@code bytes}. */
-    static String text(ByteBuffer from, int at, int bytes) {
+    /** Returns the string up to the first NUL, at most {@code bytes} long. */
+    static String text(ByteBuffer from, int offset, int bytes) {
         int length = 0;
-        while (length < bytes && from.get(at + length) != 0) length++;
+        while (length < bytes && from.get(offset + length) != 0) length++;
         byte[] text = new byte[length];
-        from.get(at, text);
+        from.get(offset, text);
         return new String(text, StandardCharsets.ISO_8859_1);
     }
 
-    static int u16(ByteBuffer from, int at) {
-        return from.getShort(at) & 0xFFFF;
+    static int u16(ByteBuffer from, int offset) {
+        return from.getShort(offset) & 0xFFFF;
     }
 }

@@ -4,16 +4,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Something more that a node says of itself or of others in its gossip.
+ * An extension of a PING, PONG or MEET message.
  *
- * @param type see the constants; from 4 on, Redis and Valkey mean different things
- * @param data padded with zeros to a multiple of eight bytes; read only
+ * @param type see the constants; Redis and Valkey disagree from 4 on
+ * @param data zero-padded to a multiple of eight bytes; read-only
  */
 public record Extension(int type, ByteBuffer data) {
     public static final int HOSTNAME = 0;
-    /** A name for people. */
+    /** A human-readable node name. */
     public static final int NAME = 1;
-    /** An operator has removed a node. */
+    /** A node removed by {@code CLUSTER FORGET}. */
     public static final int FORGOTTEN = 2;
 
     public static final int SHARD = 3;
@@ -21,43 +21,43 @@ public record Extension(int type, ByteBuffer data) {
     static final int HEAD_BYTES = 8;
     private static final int FORGOTTEN_BYTES = BusCodec.ID_BYTES + 8;
 
-    /** A text that ends with a zero byte. */
+    /** Creates an extension with a NUL-terminated string. */
     public static Extension text(int type, String text) {
         return of(type, text.getBytes(StandardCharsets.US_ASCII), 1);
     }
 
-    /** The shard that a node belongs to. */
+    /** Creates a shard id extension. */
     public static Extension shard(String id) {
         return of(SHARD, id.getBytes(StandardCharsets.US_ASCII), 0);
     }
 
-    private static Extension of(int type, byte[] bytes, int more) {
-        ByteBuffer data = ByteBuffer.allocate((bytes.length + more + 7) / 8 * 8);
+    private static Extension of(int type, byte[] bytes, int extraBytes) {
+        ByteBuffer data = ByteBuffer.allocate((bytes.length + extraBytes + 7) / 8 * 8);
         return new Extension(type, data.put(0, bytes).asReadOnlyBuffer());
     }
 
-    /** The text before the first zero byte, or everything. */
+    /** Returns the data up to the first NUL. */
     public String text() {
         return BusCodec.text(data, 0, data.limit());
     }
 
-    /** The id at the beginning of the data of {@link #FORGOTTEN} and {@link #SHARD}. */
+    /** Returns the id at the start of a {@link #FORGOTTEN} or {@link #SHARD} extension. */
     public String id() {
         return BusCodec.text(data, 0, BusCodec.ID_BYTES);
     }
 
-    /** For how many seconds a forgotten node must stay away. */
+    /** Returns how long a forgotten node stays blacklisted. */
     public long forgottenSeconds() {
         return data.getLong(BusCodec.ID_BYTES);
     }
 
     void check() throws BadMessageException {
-        boolean good = switch (type) {
+        boolean valid = switch (type) {
             case HOSTNAME, NAME -> text().length() < data.limit();
             case FORGOTTEN -> data.limit() == FORGOTTEN_BYTES && forgottenSeconds() >= 0;
             case SHARD -> data.limit() == BusCodec.ID_BYTES;
             default -> true;
         };
-        if (!good) throw new BadMessageException("an extension of type " + type + " with unusable content");
+        if (!valid) throw new BadMessageException("invalid data in extension of type " + type);
     }
 }

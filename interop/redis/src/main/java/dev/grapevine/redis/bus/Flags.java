@@ -3,25 +3,25 @@ package dev.grapevine.redis.bus;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a node is and how it does, as bits in headers and gossip. */
+/** The node flags used in headers and gossip entries. */
 public final class Flags {
     public static final int MASTER = 0x0001;
     public static final int REPLICA = 0x0002;
-    /** The sender gets no answer from the node. */
+    /** Possible failure: the sender gets no pong from the node. */
     public static final int PFAIL = 0x0004;
-    /** A majority of the masters gets none. */
+    /** Failure confirmed by a majority of the masters. */
     public static final int FAIL = 0x0008;
 
     public static final int MYSELF = 0x0010;
     public static final int HANDSHAKE = 0x0020;
-    /** The node is not at the address where it was. */
+    /** The node's address is no longer valid. */
     public static final int NOADDR = 0x0040;
-    /** A master that has replicas, or should have. */
+    /** A master that is eligible for replica migration. */
     public static final int MIGRATE_TO = 0x0100;
-    /** A replica that must not take over. */
+    /** A replica that must not fail over automatically. */
     public static final int NOFAILOVER = 0x0200;
 
-    /** What one node may tell another about a third. */
+    /** The flags that may appear in a gossip entry. */
     static final int GOSSIPED = MASTER | REPLICA | PFAIL | FAIL | MIGRATE_TO | NOFAILOVER;
 
     private static final String[] WORDS = {
@@ -31,14 +31,14 @@ public final class Flags {
 
     private Flags() {}
 
-    /** As {@code CLUSTER NODES} and nodes.conf show them: {@code myself,master}. */
+    /** Formats flags as in {@code CLUSTER NODES} and nodes.conf: {@code myself,master}. */
     public static String text(int flags) {
         List<String> words = new ArrayList<>();
         for (int i = 0; i < BITS.length; i++) if ((flags & BITS[i]) != 0) words.add(WORDS[i]);
         return words.isEmpty() ? "noflags" : String.join(",", words);
     }
 
-    /** The reverse of {@link #text}. Unknown words are skipped. */
+    /** Parses the output of {@link #text}, ignoring unknown flags. */
     public static int parse(String text) {
         int flags = 0;
         for (String word : text.split(",", -1))

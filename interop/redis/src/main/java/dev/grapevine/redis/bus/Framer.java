@@ -5,78 +5,78 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the bytes of one stream into messages. It keeps no more than what has arrived of one message, and refuses a
- * message that would be too long as soon as its length is there.
+ * Splits a byte stream into messages. It only buffers bytes that have arrived, and rejects an oversized message as soon
+ * as its length is known.
  */
 public final class Framer {
-    private static final long MOST_EVER = 1L << 30; // Redis takes values of half as much
+    private static final long MAX_LENGTH = 1L << 30; // twice Redis' maximum value size
 
-    private byte[] kept = new byte[0];
+    private byte[] buffer = new byte[0];
     private int size;
     private int start;
-    private long skipped; // bytes of a message that still have to come, and that nobody wants
+    private long bytesToSkip; // bytes of an oversized message still to be discarded
 
-    /** Adds bytes that have arrived. */
+    /** Appends received bytes. */
     public void feed(ByteBuffer bytes) {
-        int unwanted = (int) Math.min(skipped, bytes.remaining());
-        skipped -= unwanted;
-        bytes.position(bytes.position() + unwanted);
-        int more = bytes.remaining();
+        int discarded = (int) Math.min(bytesToSkip, bytes.remaining());
+        bytesToSkip -= discarded;
+        bytes.position(bytes.position() + discarded);
+        int count = bytes.remaining();
         if (start > 0) {
-            System.arraycopy(kept, start, kept, 0, size - start);
+            System.arraycopy(buffer, start, buffer, 0, size - start);
             size -= start;
             start = 0;
         }
-        if (size + more > kept.length) kept = Arrays.copyOf(kept, Math.max(size + more, 2 * size));
-        bytes.get(kept, size, more);
-        size += more;
+        if (size + count > buffer.length) buffer = Arrays.copyOf(buffer, Math.max(size + count, 2 * size));
+        bytes.get(buffer, size, count);
+        size += count;
     }
 
     /**
-     * The next whole message; null if it has not arrived. It is valid until the next call of {@link #feed}.
+     * Returns the next complete message, or null. The buffer is valid until the next {@link #feed}.
      *
-     * @param mostBytes the longest message of the kinds that nodes exchange about themselves
-     * @param mostPayloadBytes the longest one with content of users; longer ones are skipped
-     * @throws BadMessageException if the stream makes no sense from here on, and must be closed
+     * @param maxBytes the maximum size of a control message
+     * @param maxPayloadBytes the maximum size of a publish or module message; larger ones are skipped
+     * @throws BadMessageException if framing is lost and the connection must be closed
      */
-    public @Nullable ByteBuffer next(int mostBytes, int mostPayloadBytes) throws BadMessageException {
+    public @Nullable ByteBuffer next(int maxBytes, int maxPayloadBytes) throws BadMessageException {
         int available = size - start;
         if (available == 0) {
-            kept = new byte[0]; // most links are idle
+            buffer = new byte[0]; // most links are idle
             size = 0;
             start = 0;
         }
         if (available < 8) return null;
-        ByteBuffer all = ByteBuffer.wrap(kept);
-        if (all.getInt(start) != BusCodec.SIGNATURE) throw new BadMessageException("a wrong signature");
-        long length = all.getInt(start + 4) & 0xFFFF_FFFFL;
-        if (length > MOST_EVER) throw new BadMessageException(length + " bytes");
+        ByteBuffer view = ByteBuffer.wrap(buffer);
+        if (view.getInt(start) != BusCodec.SIGNATURE) throw new BadMessageException("invalid signature");
+        long length = view.getInt(start + 4) & 0xFFFF_FFFFL;
+        if (length > MAX_LENGTH) throw new BadMessageException("invalid message length " + length);
         if (available < BusCodec.LIGHT_BYTES) {
-            if (length < BusCodec.LIGHT_BYTES) throw new BadMessageException(length + " bytes");
+            if (length < BusCodec.LIGHT_BYTES) throw new BadMessageException("invalid message length " + length);
             return null;
         }
-        int type = BusCodec.u16(all, start + 12);
+        int type = BusCodec.u16(view, start + 12);
         if (length < ((type & BusCodec.LIGHT) != 0 ? BusCodec.LIGHT_BYTES : BusCodec.HEADER_BYTES))
-            throw new BadMessageException(length + " bytes are too few");
+            throw new BadMessageException("message too short: " + length);
         boolean hasPayload = switch (type & ~BusCodec.LIGHT) {
             case BusCodec.PUBLISH, BusCodec.PUBLISH_SHARDED, BusCodec.MODULE -> true;
             default -> false;
         };
-        if (length > mostBytes && !hasPayload) throw new BadMessageException(length + " bytes");
-        if (length > mostPayloadBytes && hasPayload) {
-            int here = (int) Math.min(length, available);
-            start += here;
-            skipped = length - here;
-            return next(mostBytes, mostPayloadBytes);
+        if (length > maxBytes && !hasPayload) throw new BadMessageException("invalid message length " + length);
+        if (length > maxPayloadBytes && hasPayload) {
+            int buffered = (int) Math.min(length, available);
+            start += buffered;
+            bytesToSkip = length - buffered;
+            return next(maxBytes, maxPayloadBytes);
         }
         if (available < length) return null;
-        ByteBuffer frame = ByteBuffer.wrap(kept, start, (int) length).slice();
+        ByteBuffer frame = ByteBuffer.wrap(buffer, start, (int) length).slice();
         start += (int) length;
         return frame;
     }
 
-    /** Whether a message has arrived in part. */
-    public boolean isWaiting() {
-        return size > start || skipped > 0;
+    /** Returns whether part of a message has been received. */
+    public boolean hasPartialMessage() {
+        return size > start || bytesToSkip > 0;
     }
 }

@@ -3,21 +3,21 @@ package dev.grapevine.redis.bus;
 import java.util.BitSet;
 
 /**
- * What a node says of itself in each message: 2256 bytes in network order.
+ * The 2256-byte header in which the sender describes itself.
  *
- * @param port the port for clients; with TLS the one for TLS
- * @param currentEpoch the cluster's logical clock as the sender knows it
- * @param configEpoch the version of the sender's claims; a replica's is its master's
- * @param offset how much of the data the sender has produced or, as a replica, processed
- * @param sender its id; empty if it is none
- * @param slots those that the sender, or its master, claims. Must not be changed
+ * @param port the client port; with TLS, the TLS port
+ * @param currentEpoch the sender's view of the cluster's logical clock
+ * @param configEpoch the version of the sender's slot claims; a replica sends its master's
+ * @param offset the sender's replication offset
+ * @param sender the sender's id; empty if invalid
+ * @param slots the slots claimed by the sender or its master; must not be modified
  * @param master the id of a replica's master; empty for a master
- * @param ip the announced address; empty for "the address that you see"
- * @param plainPort with TLS the port for clients without; else 0 or the port for TLS
- * @param busPort the port of the bus
+ * @param ip the announced address; empty to use the connection's source address
+ * @param plainPort with TLS, the plaintext client port; otherwise 0 or the TLS port
+ * @param busPort the cluster bus port
  * @param flags see {@link Flags}
- * @param isDown whether the sender believes that the cluster is down
- * @param marks see the constants
+ * @param isDown whether the sender's cluster state is FAIL
+ * @param messageFlags the {@code mflags} field; see the constants
  */
 public record Header(
         int port,
@@ -32,15 +32,15 @@ public record Header(
         int busPort,
         int flags,
         boolean isDown,
-        int marks) {
-    /** The mark of a master that has paused its clients, so that a replica can take over without loss. */
+        int messageFlags) {
+    /** Message flag of a master that has paused its clients for a manual failover. */
     public static final int PAUSED = 1;
-    /** The mark of a request that asks for votes although the master is not known to have failed. */
-    public static final int FORCED = 2;
-    /** The mark of a sender that understands extensions. */
-    public static final int EXTENSIBLE = 4;
+    /** Message flag FORCEACK: vote even if the master is not marked as failed. */
+    public static final int FORCE_ACK = 2;
+    /** Message flag of a sender that supports extensions. */
+    public static final int EXT_DATA = 4;
 
-    public boolean has(int mark) {
-        return (marks & mark) != 0;
+    public boolean has(int messageFlag) {
+        return (messageFlags & messageFlag) != 0;
     }
 }

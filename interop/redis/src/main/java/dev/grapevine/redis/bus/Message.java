@@ -6,36 +6,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of the bus.
+ * A cluster bus message.
  *
- * @param header null in the short form that Valkey nodes use among themselves for some types
+ * @param header null for the light header that Valkey nodes use among themselves for some types
  */
 public record Message(@Nullable Header header, Body body) {
-    /** What a message says beyond its header. */
+    /** The content after the header. */
     public sealed interface Body {}
 
-    /** The messages that carry gossip. */
-    public enum Greeting {
+    /** The message types that carry a gossip section. */
+    public enum GossipType {
         PING,
         PONG,
-        /** As a ping, and makes the receiver accept a stranger. */
+        /** Like PING, but makes the receiver accept an unknown sender. */
         MEET
     }
 
     /**
-     * News of other nodes.
+     * A PING, PONG or MEET.
      *
-     * @param extensions those of a sender that has the mark for them
-     * @param ignored how many entries were left out because they are unusable
+     * @param extensions present only if the header has the flag for them
+     * @param ignored the number of invalid entries that were dropped
      */
-    public record Gossip(Greeting greeting, List<Entry> entries, List<Extension> extensions, int ignored)
+    public record Gossip(GossipType type, List<Entry> entries, List<Extension> extensions, int ignored)
             implements Body {}
 
     /**
-     * What the sender knows of another node.
+     * A gossip entry about another node.
      *
-     * @param pingSent when the ping that still waits for its answer was sent, seconds since 1970; 0 if none waits
-     * @param pongReceived when the last answer came, seconds since 1970
+     * @param pingSent when the outstanding ping was sent, in seconds since the epoch; 0 if there is none
+     * @param pongReceived when the last pong arrived, in seconds since the epoch
      */
     public record Entry(
             String node,
@@ -47,25 +47,25 @@ public record Message(@Nullable Header header, Body body) {
             int flags,
             int plainPort) {}
 
-    /** A majority has given up a node. */
+    /** Announces that a majority considers the node failed. */
     public record Fail(String node) implements Body {}
 
-    /** @param isSharded whether only the nodes of one shard get it */
+    /** A pub/sub message; {@code isSharded} limits it to the nodes of one shard. */
     public record Publish(boolean isSharded, ByteBuffer channel, ByteBuffer message) implements Body {}
 
-    /** A replica wants to take over, and asks all masters for their votes. */
+    /** FAILOVER_AUTH_REQUEST: a replica requests the masters' votes. */
     public record VoteRequest() implements Body {}
 
-    /** A master agrees. */
+    /** FAILOVER_AUTH_ACK: a master grants its vote. */
     public record Vote() implements Body {}
 
-    /** The receiver claims slots that have a newer owner. */
+    /** Informs the receiver that slots it claims have a newer owner. */
     public record Update(long configEpoch, String node, BitSet slots) implements Body {}
 
-    /** A replica asks its master to pause, since an operator wants it to take over. */
+    /** MFSTART: a replica asks its master to pause for a manual failover. */
     public record StartFailover() implements Body {}
 
-    /** A message between modules of Redis. {@code module} is in the byte order of the sender. */
+    /** A message between Redis modules. {@code module} is in the sender's byte order. */
     public record Module(long module, int type, ByteBuffer payload) implements Body {}
 
     static boolean isId(String text) {

@@ -1,4 +1,4 @@
-/** The messages of the Redis Cluster bus as they stand on the wire. */
+/** The wire format of the Redis Cluster bus. */
 @NullMarked
 package dev.grapevine.redis.bus;
 

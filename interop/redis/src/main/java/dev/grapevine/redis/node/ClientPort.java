@@ -22,20 +22,20 @@ import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** The port for clients of Redis: each has a virtual thread, which passes its commands to the machine. */
+/** The Redis client port. Each client gets a virtual thread that forwards its commands to the machine. */
 final class ClientPort implements AutoCloseable {
-    private static final int MOST_CLIENTS = 1_000;
-    private static final int MOST_WORDS = 1 << 20; // as Redis
-    private static final int MOST_KEPT = 64; // the first words have the command and its key
-    private static final int MOST_KEPT_BYTES = 1 << 16; // of all words together
-    private static final int MOST_LINE = 1 << 16;
-    private static final long PAUSE_NANOS = 100_000_000;
+    private static final int MAX_CLIENTS = 1_000;
+    private static final int MAX_ARGUMENTS = 1 << 20; // as in Redis
+    private static final int MAX_KEPT_ARGUMENTS = 64; // the first arguments hold the command and its key
+    private static final int MAX_KEPT_BYTES = 1 << 16; // for all arguments together
+    private static final int MAX_LINE_BYTES = 1 << 16;
+    private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
 
     private final Host host;
     private final ServerSocket listener;
     private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
 
-    /** @param listener bound; closed with this port */
+    /** Starts accepting on {@code listener}, which must be bound and is closed with this object. */
     ClientPort(Host host, ServerSocket listener) {
         this.host = host;
         this.listener = listener;
@@ -43,17 +43,17 @@ final class ClientPort implements AutoCloseable {
     }
 
     static ServerSocket bind(Address address, @Nullable SSLContext tls) throws IOException {
-        InetSocketAddress at = new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
+        InetSocketAddress socketAddress = new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
         ServerSocket listener =
                 tls == null ? new ServerSocket() : tls.getServerSocketFactory().createServerSocket();
         try {
-            listener.bind(at);
+            listener.bind(socketAddress);
             return listener;
-        } catch (IOException taken) {
+        } catch (IOException e) {
             listener.close();
-            IOException named = new BindException("cannot bind TCP " + address + " for clients: " + taken.getMessage());
-            named.initCause(taken);
-            throw named;
+            IOException detailed = new BindException("cannot bind TCP " + address + " for clients: " + e.getMessage());
+            detailed.initCause(e);
+            throw detailed;
         }
     }
 
@@ -62,10 +62,10 @@ final class ClientPort implements AutoCloseable {
             try {
                 Socket client = listener.accept();
                 clients.add(client);
-                if (clients.size() > MOST_CLIENTS || listener.isClosed()) drop(client);
+                if (clients.size() > MAX_CLIENTS || listener.isClosed()) drop(client);
                 else Thread.ofVirtual().name(host.name() + "-client").start(() -> serve(client));
-            } catch (IOException closedOrExhausted) {
-                LockSupport.parkNanos(PAUSE_NANOS); // if no file descriptors are left
+            } catch (IOException e) {
+                LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS); // back off if out of file descriptors
             }
     }
 
@@ -73,61 +73,61 @@ final class ClientPort implements AutoCloseable {
         try (client) {
             client.setTcpNoDelay(true);
             InputStream in = new BufferedInputStream(client.getInputStream());
-            boolean isThree = false;
+            boolean resp3 = false;
             while (true) {
-                List<String> words = read(in);
-                if (words.isEmpty()) continue;
-                String name = words.getFirst();
-                // As Redis: a web page can make a browser on this computer send commands in the body of a request.
+                List<String> arguments = read(in);
+                if (arguments.isEmpty()) continue;
+                String name = arguments.getFirst();
+                // As in Redis, guard against cross-protocol scripting from a browser.
                 if (name.equalsIgnoreCase("POST") || name.equalsIgnoreCase("Host:")) return;
-                if (name.equalsIgnoreCase("HELLO") && words.size() > 1)
-                    isThree = words.get(1).equals("3");
-                String answer = (String)
-                        host.command(new RedisCommand.Client(words, isThree)).join();
-                client.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+                if (name.equalsIgnoreCase("HELLO") && arguments.size() > 1)
+                    resp3 = arguments.get(1).equals("3");
+                String reply = (String)
+                        host.command(new RedisCommand.Client(arguments, resp3)).join();
+                client.getOutputStream().write(reply.getBytes(StandardCharsets.ISO_8859_1));
                 if (name.equalsIgnoreCase("QUIT")) return;
             }
-        } catch (IOException | CompletionException gone) {
-            // The client or this node has gone.
+        } catch (IOException | CompletionException e) {
+            // The client disconnected or the node is closed.
         } finally {
             clients.remove(client);
         }
     }
 
-    /** A command: an array of texts, or a line of words as a person types it. */
+    /** Reads a command: a RESP array of bulk strings, or an inline command. */
     private static List<String> read(InputStream in) throws IOException {
         String line = line(in);
         if (!line.startsWith("*"))
-            return line.isBlank() ? List.of() : List.of(line.strip().split("\\s+", MOST_KEPT));
-        int count = number(line, MOST_WORDS);
-        List<String> words = new ArrayList<>();
-        int room = MOST_KEPT_BYTES;
+            return line.isBlank() ? List.of() : List.of(line.strip().split("\\s+", MAX_KEPT_ARGUMENTS));
+        int count = number(line, MAX_ARGUMENTS);
+        List<String> arguments = new ArrayList<>();
+        int remaining = MAX_KEPT_BYTES;
         for (int i = 0; i < count; i++) {
             int length = number(line(in), Integer.MAX_VALUE);
-            if (i < MOST_KEPT && length <= room) {
-                words.add(new String(in.readNBytes(length), StandardCharsets.ISO_8859_1));
-                room -= length;
+            if (i < MAX_KEPT_ARGUMENTS && length <= remaining) {
+                arguments.add(new String(in.readNBytes(length), StandardCharsets.ISO_8859_1));
+                remaining -= length;
             } else in.skipNBytes(length);
             in.skipNBytes(2);
         }
-        return words;
+        return arguments;
     }
 
-    private static int number(String line, int most) throws IOException {
+    private static int number(String line, int max) throws IOException {
         try {
             int number = Integer.parseInt(line, 1, line.length(), 10);
-            if (number >= 0 && number <= most) return number;
-        } catch (NumberFormatException | IndexOutOfBoundsException none) {
-            // as below
+            if (number >= 0 && number <= max) return number;
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
+            // reported below
         }
-        throw new IOException("no length: " + line);
+        throw new IOException("invalid length: " + line);
     }
 
     private static String line(InputStream in) throws IOException {
         StringBuilder line = new StringBuilder();
         for (int next; (next = in.read()) != '\n'; ) {
             if (next < 0) throw new EOFException();
-            if (line.length() >= MOST_LINE) throw new IOException("a line without an end");
+            if (line.length() >= MAX_LINE_BYTES) throw new IOException("line too long");
             if (next != '\r') line.append((char) next);
         }
         return line.toString();
@@ -137,8 +137,8 @@ final class ClientPort implements AutoCloseable {
         clients.remove(client);
         try {
             client.close();
-        } catch (IOException gone) {
-            // it is closed anyway
+        } catch (IOException e) {
+            // nothing to do if closing fails
         }
     }
 
@@ -146,9 +146,9 @@ final class ClientPort implements AutoCloseable {
     public void close() {
         try {
             listener.close();
-        } catch (IOException gone) {
-            // it is closed anyway
+        } catch (IOException e) {
+            // nothing to do if closing fails
         }
-        for (Socket each : clients) drop(each);
+        for (Socket client : clients) drop(client);
     }
 }

@@ -36,28 +36,27 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An observer inside a Redis or Valkey cluster. It is a member like the others, but has no data: it owns no slots, never
- * votes, accuses nobody, and spreads nothing that the others do not spread. So it learns what no client can ask for.
- *
+ * An observer inside a Redis or Valkey cluster. It joins as a member without data: it owns no slots, never votes, and
+ * sends no gossip entries or failure reports. From there it sees bus traffic that no client command exposes.
  * <pre>{@code
  * try (RedisNode node = RedisNode.join("10.0.0.5:6379")) {
- *     node.onEvent(event -> System.out.println(event.sentence() + " " + event.evidence()));
+ *     node.onEvent(event -> System.out.println(event.message() + " " + event.evidence()));
  *     node.ownerOf("user:1000").ifPresent(owner -> System.out.println(owner.name()));
  * }
  * }</pre>
  *
- * <p>The protocol has no good-bye. After {@link #close} the others list the node as failed, until an operator gives
- * {@code CLUSTER FORGET} and the node's {@link #id} to each of them. A node that comes back should therefore keep its
- * {@linkplain RedisNodeBuilder#directory directory}.
+ * <p>The protocol has no graceful leave. After {@link #close} the other nodes list this one as failed until each of
+ * them receives {@code CLUSTER FORGET} with its {@link #id}. A node that will restart should therefore have a
+ * {@linkplain RedisNodeBuilder#dataDirectory data directory}.
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * back.
+ * the node.
  */
 public final class RedisNode implements AutoCloseable {
-    private static final int MOST_STREAMS = 8_192;
-    private static final int ATTEMPTS = 3;
-    private static final long LEAST_MILLIS = 3_000;
-    private static final Duration IDLE = Duration.ofDays(1); // the machine closes what is broken
+    private static final int MAX_STREAMS = 8_192;
+    private static final int MEET_ATTEMPTS = 3;
+    private static final long MIN_MEET_TIMEOUT_MILLIS = 3_000;
+    private static final Duration IDLE_TIMEOUT = Duration.ofDays(1); // the machine closes broken links itself
 
     private final RedisSettings settings;
     private final @Nullable Path file;
@@ -82,98 +81,98 @@ public final class RedisNode implements AutoCloseable {
         this.loop = loop;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
         HostSettings limits = HostSettings.named("redis-" + settings.port())
-                .maxStreams(MOST_STREAMS, MOST_STREAMS)
-                .streamIdle(IDLE);
+                .maxStreams(MAX_STREAMS, MAX_STREAMS)
+                .streamIdle(IDLE_TIMEOUT);
         Machine machine = new RedisMachine(settings, nodesConf, random);
         this.host = loop.host(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
         this.clients = new ClientPort(host, clients);
     }
 
     /**
-     * Joins the cluster of any of these nodes, from a free port of this computer.
+     * Joins a cluster through any of the seeds, from a free local port.
      *
-     * @param seeds nodes and their ports for clients, {@code 10.0.0.5:6379}; see {@link RedisNodeBuilder#seeds}
-     * @throws IOException if no seed answers
+     * @param seeds client addresses such as {@code 10.0.0.5:6379}; see {@link RedisNodeBuilder#seeds}
+     * @throws IOException if no seed responds
      */
     public static RedisNode join(String... seeds) throws IOException {
         return builder().seeds(List.of(seeds)).start();
     }
 
-    /** Joins a cluster with settings of your own. */
+    /** Returns a builder for a node with custom settings. */
     public static RedisNodeBuilder builder() {
         return new RedisNodeBuilder();
     }
 
-    /** This node's id in the cluster. */
+    /** Returns this node's id. */
     public String id() {
         return settings.id();
     }
 
-    /** The port for clients of Redis. They learn here where the keys are. */
+    /** Returns the client port, which serves the topology and redirects. */
     public int port() {
         return settings.port();
     }
 
-    /** Where the bus listens. */
+    /** Returns the address of the cluster bus. */
     public Address bus() {
         return host.address();
     }
 
-    /** All nodes, this one first. */
-    @SuppressWarnings("unchecked") // the command names the type
+    /** Returns all nodes, the local one first. */
+    @SuppressWarnings("unchecked")
     public List<RedisMember> members() {
-        return (List<RedisMember>) ask(new RedisCommand.Members());
+        return (List<RedisMember>) execute(new RedisCommand.Members());
     }
 
-    /** What an operator should look at, such as slots without an owner. */
-    @SuppressWarnings("unchecked") // the command names the type
-    public List<String> remarks() {
-        return (List<String>) ask(new RedisCommand.Remarks());
+    /** Returns warnings for an operator, such as uncovered slots. */
+    @SuppressWarnings("unchecked")
+    public List<String> warnings() {
+        return (List<String>) execute(new RedisCommand.Warnings());
     }
 
     /**
-     * What has happened to a node, with the evidence, oldest first.
+     * Returns a node's event history with evidence, oldest first.
      *
      * @param node its name or id
      * @throws dev.grapevine.core.RejectedException if there is no such node
      */
-    @SuppressWarnings("unchecked") // the command names the type
-    public List<RedisEvent.Happened> why(String node) {
-        return (List<RedisEvent.Happened>) ask(new RedisCommand.Why(node));
+    @SuppressWarnings("unchecked")
+    public List<RedisEvent.ClusterEvent> why(String node) {
+        return (List<RedisEvent.ClusterEvent>) execute(new RedisCommand.Why(node));
     }
 
-    /** The master that has a key; empty if nobody owns its slot. */
-    @SuppressWarnings("unchecked") // the command names the type
+    /** Returns the master that owns a key; empty if its slot is unassigned. */
+    @SuppressWarnings("unchecked")
     public Optional<RedisMember> ownerOf(String key) {
-        return (Optional<RedisMember>) ask(new RedisCommand.OwnerOf(Slots.of(key)));
+        return (Optional<RedisMember>) execute(new RedisCommand.OwnerOf(Slots.of(key)));
     }
 
-    /** How many messages this node has sent and received of each type, and how many were bad. */
-    @SuppressWarnings("unchecked") // the command names the type
-    public Map<String, Long> counters() {
-        return (Map<String, Long>) ask(new RedisCommand.Counts());
+    /** Returns the counters of sent, received and invalid messages. */
+    @SuppressWarnings("unchecked")
+    public Map<String, Long> metrics() {
+        return (Map<String, Long>) execute(new RedisCommand.Metrics());
     }
 
-    /** Gives a message to those who have subscribed to a channel, at whichever node. Nobody confirms it. */
+    /** Publishes a message to a channel's subscribers on all nodes, without acknowledgement. */
     public void publish(String channel, String message) {
-        ask(new RedisCommand.Publish(
+        execute(new RedisCommand.Publish(
                 ByteBuffer.wrap(channel.getBytes(StandardCharsets.UTF_8)),
                 ByteBuffer.wrap(message.getBytes(StandardCharsets.UTF_8))));
     }
 
-    /** Runs any other command; {@link RedisCommand} names the type of each answer. */
+    /** Runs any command; {@link RedisCommand} documents the result types. */
     public CompletableFuture<Object> command(RedisCommand command) {
         return host.command(command);
     }
 
-    /** Adds a listener for what happens in the cluster. */
-    public void onEvent(Consumer<RedisEvent.Happened> listener) {
+    /** Adds a listener for cluster events. */
+    public void onEvent(Consumer<RedisEvent.ClusterEvent> listener) {
         listeners.add(event -> {
-            if (event instanceof RedisEvent.Happened happened) listener.accept(happened);
+            if (event instanceof RedisEvent.ClusterEvent clusterEvent) listener.accept(clusterEvent);
         });
     }
 
-    /** Adds a listener for messages that clients publish, at whichever node, except those of more than 1 MiB. */
+    /** Adds a listener for messages published on any node. Messages over 1 MiB are skipped. */
     public void onPublished(Consumer<RedisEvent.Published> listener) {
         listeners.add(event -> {
             if (event instanceof RedisEvent.Published published) listener.accept(published);
@@ -181,7 +180,7 @@ public final class RedisNode implements AutoCloseable {
     }
 
     /**
-     * Joins the cluster of any of these nodes, if this one has none yet.
+     * Joins a cluster through any of the seeds, if this node has none yet.
      *
      * @param seeds see {@link RedisNodeBuilder#seeds}
      * @throws IOException if no seed accepts this node
@@ -190,43 +189,43 @@ public final class RedisNode implements AutoCloseable {
         List<Address> targets = new ArrayList<>();
         for (String seed : seeds) targets.add(RedisNodeBuilder.bus(seed));
         try {
-            // A handshake that takes longer than the cluster's timeout fails, and nobody says so.
-            for (int i = 0; i < ATTEMPTS; i++) {
+            // Retry: a handshake that exceeds the node timeout fails silently.
+            for (int i = 0; i < MEET_ATTEMPTS; i++) {
                 for (Address target : targets) host.post(new RedisCommand.Meet(target));
-                if (accepted.await(Math.max(LEAST_MILLIS, settings.timeoutMillis() / 2), TimeUnit.MILLISECONDS)) return;
+                if (accepted.await(Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2), TimeUnit.MILLISECONDS)) return;
             }
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         throw new IOException(
-                "the cluster's bus at " + targets + " has not accepted this node: can both reach each other,"
-                        + " this computer at port " + bus().port() + "?");
+                "the cluster's bus at " + targets + " has not accepted this node; check that both sides can connect,"
+                        + " including to local port " + bus().port());
     }
 
-    private Object ask(RedisCommand command) {
+    private Object execute(RedisCommand command) {
         try {
             return host.command(command).join();
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof RuntimeException cause) throw cause;
-            throw failed;
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RuntimeException cause) throw cause;
+            throw e;
         }
     }
 
     private void onEvent(Event event) {
-        if (!(event instanceof RedisEvent published)) return; // others are in the counters
-        if (published instanceof RedisEvent.Changed(String nodesConf) && file != null)
+        if (!(event instanceof RedisEvent published)) return; // other events only feed the metrics
+        if (published instanceof RedisEvent.ConfigChanged(String nodesConf) && file != null)
             try {
                 PrivateFile.write(file, nodesConf);
                 host.disk(null);
-            } catch (IOException failed) {
-                host.disk(failed);
+            } catch (IOException e) {
+                host.disk(e);
             }
-        if (published instanceof RedisEvent.Happened happened && happened.kind() == RedisEvent.Kind.ACCEPTED)
+        if (published instanceof RedisEvent.ClusterEvent clusterEvent && clusterEvent.kind() == RedisEvent.Kind.ACCEPTED)
             accepted.countDown();
         for (Consumer<? super RedisEvent> listener : listeners) listener.accept(published);
     }
 
-    /** Stops at once, and frees the ports. */
+    /** Stops immediately and releases the ports. */
     @Override
     public void close() {
         clients.close();

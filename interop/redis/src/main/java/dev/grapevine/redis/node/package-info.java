@@ -1,4 +1,4 @@
-/** A Java program as an observer inside a running Redis or Valkey cluster. */
+/** An observer that joins a running Redis or Valkey cluster over real sockets. */
 @NullMarked
 package dev.grapevine.redis.node;
 

@@ -20,9 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Messages captured from real servers, and hostile ones. The vectors' README says where each comes from. */
+/** Tests the codec with captured and handmade invalid messages; the vectors' README lists their sources. */
 class BusCodecTest {
-    private static final int MOST = 1 << 20;
+    private static final int MAX_BYTES = 1 << 20;
 
     private static Message decode(String name) throws IOException, BadMessageException {
         return BusCodec.decode(ByteBuffer.wrap(Vectors.bytes(name)));
@@ -70,15 +70,15 @@ class BusCodecTest {
                     .isEqualTo(slots);
         if (message.body() instanceof Gossip gossip) {
             List<String> nodes = new ArrayList<>();
-            for (JsonNode each : expected.get("gossip"))
-                nodes.add(each.get("name").asString());
+            for (JsonNode entry : expected.get("gossip"))
+                nodes.add(entry.get("name").asString());
             assertThat(gossip.entries()).extracting(Message.Entry::node).isEqualTo(nodes);
             assertThat(gossip.ignored()).isZero();
         }
     }
 
     @Test
-    void extensionsSayWhatTheyMean() throws Exception {
+    void decodesExtensions() throws Exception {
         Gossip gossip = (Gossip) decode("32-new-pong-ext-0-1-2-3").body();
         List<Extension> found = gossip.extensions();
         assertThat(found.get(0).text()).isEqualTo("h21012.test");
@@ -109,21 +109,21 @@ class BusCodecTest {
         Framer framer = new Framer();
         framer.feed(ByteBuffer.wrap(Vectors.bytes(name)));
         framer.feed(ByteBuffer.wrap(Vectors.bytes("03-ping-master")));
-        ByteBuffer bad = framer.next(MOST, MOST);
+        ByteBuffer bad = framer.next(MAX_BYTES, MAX_BYTES);
         assertThatThrownBy(() -> BusCodec.decode(bad)).isInstanceOf(BadMessageException.class);
-        assertThat(BusCodec.decode(framer.next(MOST, MOST)).body()).isInstanceOf(Gossip.class);
+        assertThat(BusCodec.decode(framer.next(MAX_BYTES, MAX_BYTES)).body()).isInstanceOf(Gossip.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"neg-01-bad-signature", "neg-02-totlen-2255", "neg-14-totlen-4g-header-only"})
-    void aStreamWithoutSenseEnds(String name) throws Exception {
+    void lostFramingIsFatal(String name) throws Exception {
         Framer framer = new Framer();
         framer.feed(ByteBuffer.wrap(Vectors.bytes(name)));
-        assertThatThrownBy(() -> framer.next(MOST, MOST)).isInstanceOf(BadMessageException.class);
+        assertThatThrownBy(() -> framer.next(MAX_BYTES, MAX_BYTES)).isInstanceOf(BadMessageException.class);
     }
 
     @Test
-    void whatIsHarmlesslyWrongIsLeftOut() throws Exception {
+    void harmlessInvalidPartsAreIgnored() throws Exception {
         assertThat(((Gossip) decode("neg-12-ext-count-without-flag-or-bytes").body()).extensions())
                 .isEmpty();
         assertThat(((Gossip) decode("neg-17-gossip-invalid-id").body()).ignored())
@@ -136,25 +136,25 @@ class BusCodecTest {
     }
 
     @Test
-    void messagesInPiecesOfAnySizeAreTheSame() throws Exception {
+    void framingIsIndependentOfChunkSize() throws Exception {
         byte[] one = Vectors.bytes("35-valkey-ping-all-ext");
         byte[] two = Vectors.bytes("36-valkey-publish-light");
         ByteBuffer all =
                 ByteBuffer.allocate(one.length + two.length).put(one).put(two).flip();
-        for (int piece : new int[] {1, 7, 2255, one.length, all.limit()}) {
+        for (int chunk : new int[] {1, 7, 2255, one.length, all.limit()}) {
             Framer framer = new Framer();
             List<Message> read = new ArrayList<>();
-            for (int at = 0; at < all.limit(); at += piece) {
-                framer.feed(all.slice(at, Math.min(piece, all.limit() - at)));
-                for (ByteBuffer next; (next = framer.next(MOST, MOST)) != null; ) read.add(BusCodec.decode(next));
+            for (int offset = 0; offset < all.limit(); offset += chunk) {
+                framer.feed(all.slice(offset, Math.min(chunk, all.limit() - offset)));
+                for (ByteBuffer next; (next = framer.next(MAX_BYTES, MAX_BYTES)) != null; ) read.add(BusCodec.decode(next));
             }
             assertThat(read).containsExactly(decode("35-valkey-ping-all-ext"), decode("36-valkey-publish-light"));
-            assertThat(framer.isWaiting()).isFalse();
+            assertThat(framer.hasPartialMessage()).isFalse();
         }
     }
 
     @Test
-    void aMessageOfUsersThatIsTooLongIsSkipped() throws Exception {
+    void skipsAnOversizedPublish() throws Exception {
         byte[] publish = BusCodec.encode(new Message(
                         decode("03-ping-master").header(),
                         new Message.Publish(false, ByteBuffer.allocate(1), ByteBuffer.allocate(50_000))))
@@ -164,33 +164,33 @@ class BusCodecTest {
                 .put(publish)
                 .put(ping)
                 .flip();
-        for (int piece : new int[] {10, 4_000, all.limit()}) {
+        for (int chunk : new int[] {10, 4_000, all.limit()}) {
             Framer framer = new Framer();
             List<Message> read = new ArrayList<>();
-            for (int at = 0; at < all.limit(); at += piece) {
-                framer.feed(all.slice(at, Math.min(piece, all.limit() - at)));
-                for (ByteBuffer next; (next = framer.next(MOST, 20_000)) != null; ) read.add(BusCodec.decode(next));
+            for (int offset = 0; offset < all.limit(); offset += chunk) {
+                framer.feed(all.slice(offset, Math.min(chunk, all.limit() - offset)));
+                for (ByteBuffer next; (next = framer.next(MAX_BYTES, 20_000)) != null; ) read.add(BusCodec.decode(next));
             }
             assertThat(read).containsExactly(decode("03-ping-master"));
-            assertThat(framer.isWaiting()).isFalse();
+            assertThat(framer.hasPartialMessage()).isFalse();
         }
     }
 
     @Test
-    void spoiledBytesAreRefusedAndNothingElse() throws Exception {
+    void mutatedMessagesDecodeOrThrowBadMessage() throws Exception {
         SplittableRandom random = new SplittableRandom(1);
         for (String name : captured().toList()) {
             byte[] original = Vectors.bytes(name);
             for (int i = 0; i < 300; i++) {
-                byte[] spoiled = original.clone();
+                byte[] mutated = original.clone();
                 for (int n = random.nextInt(1, 4); n > 0; n--) {
-                    int tail = Math.min(spoiled.length, 600);
-                    int at = random.nextInt(4) == 0 ? random.nextInt(8, 16) : spoiled.length - 1 - random.nextInt(tail);
-                    spoiled[at] = (byte) random.nextInt(256);
+                    int tail = Math.min(mutated.length, 600);
+                    int offset = random.nextInt(4) == 0 ? random.nextInt(8, 16) : mutated.length - 1 - random.nextInt(tail);
+                    mutated[offset] = (byte) random.nextInt(256);
                 }
                 try {
-                    Message read = BusCodec.decode(ByteBuffer.wrap(spoiled));
-                    assertThat(BusCodec.encode(read).limit()).isLessThanOrEqualTo(spoiled.length);
+                    Message read = BusCodec.decode(ByteBuffer.wrap(mutated));
+                    assertThat(BusCodec.encode(read).limit()).isLessThanOrEqualTo(mutated.length);
                 } catch (BadMessageException expected) {
                     assertThat(expected).hasMessageMatching(".+");
                 }

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Captured and hostile messages. Their README says where each comes from. */
+/** Loads the captured and handmade messages; their README lists the sources. */
 public final class Vectors {
     static final String FOLDER = "/vectors/redis/";
 

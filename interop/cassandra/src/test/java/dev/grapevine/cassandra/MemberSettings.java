@@ -8,11 +8,11 @@ import java.util.Map;
 /**
  * The settings of a {@link MemberMachine}.
  *
- * @param cluster the name of the cluster; others are ignored
- * @param address where the other members reach this one
- * @param seeds members to begin with, and to return to after a partition
- * @param values what this member publishes of itself
- * @param phiThreshold how sure a member must be that another is down
+ * @param cluster the cluster name; gossip from other clusters is ignored
+ * @param address the advertised address
+ * @param seeds the members to contact first, and again after a partition
+ * @param values the application states to publish
+ * @param phiThreshold the phi at which another member is marked down
  */
 public record MemberSettings(
         String cluster,
@@ -25,7 +25,7 @@ public record MemberSettings(
         values = Map.copyOf(values);
     }
 
-    /** A member with Cassandra's threshold that publishes nothing but its status. */
+    /** Returns settings with Cassandra's default threshold and only a status to publish. */
     public static MemberSettings of(String cluster, Address address, List<Address> seeds) {
         return new MemberSettings(
                 cluster, address, seeds, Map.of(ApplicationState.STATUS_WITH_PORT, "NORMAL,0"), PhiAccrual.THRESHOLD);

@@ -12,7 +12,7 @@ import dev.grapevine.redis.bus.Flags;
 import dev.grapevine.redis.bus.Header;
 import dev.grapevine.redis.bus.Message;
 import dev.grapevine.redis.bus.Message.Gossip;
-import dev.grapevine.redis.bus.Message.Greeting;
+import dev.grapevine.redis.bus.Message.GossipType;
 import dev.grapevine.redis.bus.Vectors;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,63 +28,63 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What strangers and broken members can do to an observer: nothing. */
-class HostileTest {
+/** Tests that unknown peers and broken members cannot harm a node. */
+class UntrustedInputTest {
     private static final String SELF = "f".repeat(40);
-    private static final Address STRANGER = Address.loopback(40_000);
+    private static final Address UNKNOWN_PEER = Address.loopback(40_000);
     private static final long SECOND = 1_000_000_000;
-    private static final int MUTATIONS = Integer.getInteger("redis.mutations", 100);
+    private static final int MUTATIONS = Boolean.getBoolean("grapevine.nightly") ? 2_000 : 100;
 
     private final Effects effects = new Effects();
     private final RedisMachine machine = new RedisMachine(
             new RedisSettings(SELF, "127.0.0.1", 7000, 17000, 5_000, true), "", new SplittableRandom(1));
     private long now;
 
-    /** What the machine writes on a stream, and whether it closes it, after some input. */
-    private record Answer(List<Message> written, boolean isClosed) {}
+    /** The messages that the machine wrote to a stream, and whether it closed the stream. */
+    private record Output(List<Message> written, boolean isClosed) {}
 
-    private Answer give(Input input, long stream) throws Exception {
+    private Output handle(Input input, long stream) throws Exception {
         effects.clear();
         machine.handle(input, now, effects);
         List<Message> written = new ArrayList<>();
         boolean isClosed = false;
-        for (Effect each : effects.list()) {
-            if (each instanceof Effect.WriteStream(long to, ByteBuffer bytes) && to == stream)
+        for (Effect effect : effects.list()) {
+            if (effect instanceof Effect.WriteStream(long to, ByteBuffer bytes) && to == stream)
                 written.add(BusCodec.decode(bytes.duplicate()));
-            isClosed |= each instanceof Effect.CloseStream(long closed) && closed == stream;
+            isClosed |= effect instanceof Effect.CloseStream(long closed) && closed == stream;
         }
-        return new Answer(written, isClosed);
+        return new Output(written, isClosed);
     }
 
-    private Answer receive(byte[] bytes) throws Exception {
-        return give(new Input.StreamBytes(-1, ByteBuffer.wrap(bytes)), -1);
+    private Output receive(byte[] bytes) throws Exception {
+        return handle(new Input.StreamBytes(-1, ByteBuffer.wrap(bytes)), -1);
     }
 
     private void begin() throws Exception {
-        give(new Input.WallClock(1_700_000_000_000L), 0);
-        give(new Input.Tick(), 0);
-        give(new Input.StreamAccepted(-1, STRANGER), -1);
+        handle(new Input.WallClock(1_700_000_000_000L), 0);
+        handle(new Input.Tick(), 0);
+        handle(new Input.StreamAccepted(-1, UNKNOWN_PEER), -1);
     }
 
-    /** Captured and hostile messages with some bytes changed, from strangers and from members. */
+    /** Sends mutated vectors from unknown peers and from members. */
     @Test
-    void nothingThatArrivesBreaksANodeOrWhatItStores() throws Exception {
+    void mutatedMessagesNeverCrashANodeOrCorruptItsConfig() throws Exception {
         List<byte[]> messages = new ArrayList<>();
         try (var files =
                 Files.list(Path.of(Vectors.class.getResource("/vectors/redis/").toURI()))) {
-            for (Path each : files.filter(file -> file.toString().endsWith(".hex"))
+            for (Path vector : files.filter(file -> file.toString().endsWith(".hex"))
                     .sorted()
                     .toList())
-                messages.add(Vectors.bytes(each.getFileName().toString().replace(".hex", "")));
+                messages.add(Vectors.bytes(vector.getFileName().toString().replace(".hex", "")));
         }
         for (int seed = 1; seed <= MUTATIONS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             RedisSettings settings = new RedisSettings(SELF, "127.0.0.1", 7000, 17000, 2_000, random.nextBoolean());
             StringBuilder stored = new StringBuilder(SELF + " 127.0.0.1:7000@17000 myself,master - 0 0 0 connected\n");
             Set<String> senders = new TreeSet<>(List.of(SELF));
-            for (byte[] each : messages) {
-                if (each.length < 80) continue;
-                String sender = new String(each, 40, 40, StandardCharsets.ISO_8859_1);
+            for (byte[] vector : messages) {
+                if (vector.length < 80) continue;
+                String sender = new String(vector, 40, 40, StandardCharsets.ISO_8859_1);
                 if (sender.matches(RedisSettings.ID) && senders.add(sender))
                     stored.append(sender + " 127.0.0.1:7001@17001 master - 0 0 1 connected " + senders.size() + "\n");
             }
@@ -100,12 +100,12 @@ class HostileTest {
                                                     ? random.nextInt(bytes.length)
                                                     : 2_200 + random.nextInt(300))] =
                             (byte) random.nextInt(-128, 128);
-                node.handle(new Input.StreamAccepted(-i, STRANGER), i * SECOND / 10, effects);
+                node.handle(new Input.StreamAccepted(-i, UNKNOWN_PEER), i * SECOND / 10, effects);
                 node.handle(new Input.StreamBytes(-i, ByteBuffer.wrap(bytes)), i * SECOND / 10, effects);
                 node.handle(new Input.Tick(), i * SECOND / 10, effects);
                 effects.clear();
             }
-            new RedisMachine(settings, NodesConf.text(node.context()), random); // or the node could not start again
+            new RedisMachine(settings, NodesConf.text(node.context()), random); // nodes.conf must stay loadable
         }
     }
 
@@ -134,28 +134,28 @@ class HostileTest {
     })
     void anInvalidMessageIsCountedAndTheNextOneAnswered(String vector, String expected) throws Exception {
         begin();
-        Answer answer = receive(Vectors.bytes(vector));
-        assertThat(answer.isClosed()).isEqualTo(expected.equals("close"));
-        assertThat(answer.written()).hasSize(expected.equals("pong") ? 1 : 0);
+        Output output = receive(Vectors.bytes(vector));
+        assertThat(output.isClosed()).isEqualTo(expected.equals("close"));
+        assertThat(output.written()).hasSize(expected.equals("pong") ? 1 : 0);
         assertThat(machine.context().cluster.nodes()).hasSize(1);
         if (expected.equals("close")) {
-            assertThat(machine.context().counts).containsEntry("bad_streams", 1L);
+            assertThat(machine.context().metrics).containsEntry("bad_streams", 1L);
             return;
         }
-        if (expected.equals("drop")) assertThat(machine.context().counts).containsEntry("bad_messages", 1L);
+        if (expected.equals("drop")) assertThat(machine.context().metrics).containsEntry("bad_messages", 1L);
         assertThat(receive(Vectors.bytes("03-ping-master")).written())
                 .singleElement()
                 .satisfies(pong -> {
-                    assertThat(((Gossip) pong.body()).greeting()).isEqualTo(Greeting.PONG);
+                    assertThat(((Gossip) pong.body()).type()).isEqualTo(GossipType.PONG);
                     assertThat(pong.header().sender()).isEqualTo(SELF);
                 });
         assertThat(machine.context().cluster.nodes())
-                .as("a ping from a stranger teaches nothing")
+                .as("a ping from an unknown node changes nothing")
                 .hasSize(1);
     }
 
     @Test
-    void longMessagesOfStrangersAreNotKept() throws Exception {
+    void skipsLargeMessagesFromUnknownPeers() throws Exception {
         begin();
         Header sender = BusCodec.decode(ByteBuffer.wrap(Vectors.bytes("01-meet-fresh-node")))
                 .header();
@@ -163,11 +163,11 @@ class HostileTest {
             Message.Body body = new Message.Publish(false, ByteBuffer.allocate(1), ByteBuffer.allocate(size));
             receive(BusCodec.encode(new Message(sender, body)).array());
         }
-        assertThat(machine.context().counts).containsEntry("publish_received", 1L);
+        assertThat(machine.context().metrics).containsEntry("publish_received", 1L);
     }
 
     @Test
-    void aFloodOfStrangersIsBounded() throws Exception {
+    void aFloodOfUnknownPeersIsBounded() throws Exception {
         begin();
         Message meet = BusCodec.decode(ByteBuffer.wrap(Vectors.bytes("01-meet-fresh-node")));
         Header known = meet.header();
@@ -190,62 +190,62 @@ class HostileTest {
         }
         assertThat(machine.context().cluster.nodes()).hasSizeLessThan(300);
         now += 6 * SECOND;
-        give(new Input.Tick(), 0);
+        handle(new Input.Tick(), 0);
         assertThat(machine.context().cluster.nodes())
-                .as("whoever does not answer is dropped")
+                .as("incomplete handshakes time out")
                 .hasSize(1);
 
-        for (int stream = 2; stream < 200; stream++) give(new Input.StreamAccepted(-stream, STRANGER), -stream);
-        assertThat(give(new Input.StreamAccepted(-200, STRANGER), -200).isClosed())
+        for (int stream = 2; stream < 200; stream++) handle(new Input.StreamAccepted(-stream, UNKNOWN_PEER), -stream);
+        assertThat(handle(new Input.StreamAccepted(-200, UNKNOWN_PEER), -200).isClosed())
                 .isTrue();
-        assertThat(give(new Input.StreamAccepted(-201, Address.ipv4(0x0A000001, 1)), -201)
+        assertThat(handle(new Input.StreamAccepted(-201, Address.ipv4(0x0A000001, 1)), -201)
                         .isClosed())
                 .as("others still get in")
                 .isFalse();
         now += 61 * SECOND;
-        give(new Input.Tick(), 0);
-        assertThat(give(new Input.StreamAccepted(-202, STRANGER), -202).isClosed())
-                .as("silent strangers were dropped")
+        handle(new Input.Tick(), 0);
+        assertThat(handle(new Input.StreamAccepted(-202, UNKNOWN_PEER), -202).isClosed())
+                .as("idle unidentified links were closed")
                 .isFalse();
     }
 
     @Test
-    void anObserverNamesNobodyAndJoinsNoSecondCluster() throws Exception {
+    void anObserverSendsNoGossipAndJoinsOnlyOneCluster() throws Exception {
         begin();
-        // A member of the cluster, met in the usual way.
+        // Join a cluster with a normal handshake.
         Message ping = BusCodec.decode(ByteBuffer.wrap(Vectors.bytes("03-ping-master")));
-        give(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(31001))), 0);
+        handle(new Input.CommandReceived(1, new RedisCommand.Meet(Address.loopback(31001))), 0);
         now += SECOND;
-        give(new Input.Tick(), 0);
-        give(new Input.StreamConnected(1), 1);
+        handle(new Input.Tick(), 0);
+        handle(new Input.StreamConnected(1), 1);
         Gossip gossip = (Gossip) ping.body();
         byte[] pong = BusCodec.encode(
-                        new Message(ping.header(), new Gossip(Greeting.PONG, gossip.entries(), gossip.extensions(), 0)))
+                        new Message(ping.header(), new Gossip(GossipType.PONG, gossip.entries(), gossip.extensions(), 0)))
                 .array();
-        give(new Input.StreamBytes(1, ByteBuffer.wrap(pong)), 1);
-        Answer answer = receive(Vectors.bytes("03-ping-master"));
+        handle(new Input.StreamBytes(1, ByteBuffer.wrap(pong)), 1);
+        Output output = receive(Vectors.bytes("03-ping-master"));
         int known = 2 + gossip.entries().size();
         assertThat(machine.context().cluster.nodes()).hasSize(known);
-        assertThat(answer.written())
+        assertThat(output.written())
                 .singleElement()
-                .satisfies(each -> assertThat(((Gossip) each.body()).entries()).isEmpty());
+                .satisfies(message -> assertThat(((Gossip) message.body()).entries()).isEmpty());
 
-        give(new Input.StreamAccepted(-2, Address.ipv4(0x0A000001, 1)), -2);
-        Answer polite = give(new Input.StreamBytes(-2, ByteBuffer.wrap(Vectors.bytes("34-valkey-meet"))), -2);
-        assertThat(polite.written()).as("a pong").hasSize(1);
+        handle(new Input.StreamAccepted(-2, Address.ipv4(0x0A000001, 1)), -2);
+        Output meetOutput = handle(new Input.StreamBytes(-2, ByteBuffer.wrap(Vectors.bytes("34-valkey-meet"))), -2);
+        assertThat(meetOutput.written()).as("a pong").hasSize(1);
         assertThat(machine.context().cluster.nodes()).hasSize(known);
 
-        // The member still answers, but it was reset: it pings nobody, and the others have forgotten it.
+        // The member still responds but was reset: it sends no pings, and the others have forgotten it.
         now += 3_601 * SECOND;
-        give(new Input.Tick(), 0);
-        give(new Input.StreamBytes(1, ByteBuffer.wrap(pong)), 1);
+        handle(new Input.Tick(), 0);
+        handle(new Input.StreamBytes(1, ByteBuffer.wrap(pong)), 1);
         now += 2 * SECOND;
-        give(new Input.Tick(), 0);
+        handle(new Input.Tick(), 0);
         assertThat(machine.context().cluster.find(ping.header().sender())).isNull();
 
-        assertThat(machine.context().cluster.others()).isNotEmpty().noneMatch(ClusterNode::isLinked);
-        give(new Input.StreamAccepted(-3, Address.ipv4(0x0A000001, 2)), -3);
-        give(new Input.StreamBytes(-3, ByteBuffer.wrap(Vectors.bytes("34-valkey-meet"))), -3);
+        assertThat(machine.context().cluster.others()).isNotEmpty().noneMatch(ClusterNode::isConnected);
+        handle(new Input.StreamAccepted(-3, Address.ipv4(0x0A000001, 2)), -3);
+        handle(new Input.StreamBytes(-3, ByteBuffer.wrap(Vectors.bytes("34-valkey-meet"))), -3);
         assertThat(machine.context().cluster.nodes())
                 .as("it keeps its cluster while it is cut off")
                 .hasSize(known - 1);
@@ -254,36 +254,36 @@ class HostileTest {
     @Test
     void aLateVoteDoesNotTakeTheSlotsOfTheNextMaster() throws Exception {
         String failed = "a".repeat(40);
-        String heir = "b".repeat(40);
+        String successor = "b".repeat(40);
         String voter = "c".repeat(40);
         String stored = SELF + " 127.0.0.1:7000@17000 myself,slave " + failed + " 0 0 0 connected\n"
                 + failed + " 127.0.0.1:7001@17001 master,fail - 0 0 1 connected 0-99\n"
-                + heir + " 127.0.0.1:7002@17002 master - 0 0 2 connected 100-199\n"
+                + successor + " 127.0.0.1:7002@17002 master - 0 0 2 connected 100-199\n"
                 + voter + " 127.0.0.1:7003@17003 master - 0 0 3 connected 200-299\n";
         RedisMachine replica = new RedisMachine(
                 new RedisSettings(SELF, "127.0.0.1", 7000, 17000, 5_000, false), stored, new SplittableRandom(1));
         replica.handle(new Input.WallClock(1_700_000_000_000L), 0, effects);
         for (int i = 1; i < 20; i++) replica.handle(new Input.Tick(), i * SECOND / 10, effects);
         assertThat(replica.context().cluster.currentEpoch)
-                .as("it has asked for votes")
+                .as("it has requested votes")
                 .isEqualTo(4);
 
         BitSet taken = new BitSet();
         taken.set(0, 200);
         BitSet own = new BitSet();
         own.set(200, 300);
-        Gossip ping = new Gossip(Greeting.PING, List.of(), List.of(), 0);
+        Gossip ping = new Gossip(GossipType.PING, List.of(), List.of(), 0);
         List<Message> arriving = List.of(
                 new Message(master(voter, 7003, 3, own), new Message.Vote()),
-                new Message(master(heir, 7002, 5, taken), ping),
-                new Message(master(heir, 7002, 5, taken), new Message.Vote()));
+                new Message(master(successor, 7002, 5, taken), ping),
+                new Message(master(successor, 7002, 5, taken), new Message.Vote()));
         for (int i = 0; i < arriving.size(); i++) {
-            replica.handle(new Input.StreamAccepted(-1 - i, STRANGER), 2 * SECOND, effects);
+            replica.handle(new Input.StreamAccepted(-1 - i, UNKNOWN_PEER), 2 * SECOND, effects);
             replica.handle(new Input.StreamBytes(-1 - i, BusCodec.encode(arriving.get(i))), 2 * SECOND, effects);
         }
         ClusterNode self = replica.context().cluster.self;
         assertThat(self.slots.isEmpty()).isTrue();
-        assertThat(self.master).isSameAs(replica.context().cluster.find(heir));
+        assertThat(self.master).isSameAs(replica.context().cluster.find(successor));
     }
 
     private static Header master(String id, int port, long epoch, BitSet slots) {
@@ -291,21 +291,21 @@ class HostileTest {
     }
 
     @Test
-    void aMemberCannotSpoilWhatANodeStores() throws Exception {
+    void extensionsCannotCorruptNodesConf() throws Exception {
         String member = "a".repeat(40);
         RedisSettings settings = new RedisSettings(SELF, "127.0.0.1", 7000, 17000, 5_000, true);
         String stored = SELF + " 127.0.0.1:7000@17000 myself,master - 0 0 0 connected\n" + member
                 + " 127.0.0.1:7001@17001 master - 0 0 1 connected\n";
         RedisMachine node = new RedisMachine(settings, stored, new SplittableRandom(1));
-        node.handle(new Input.StreamAccepted(-1, STRANGER), 0, effects);
-        int marks = Header.EXTENSIBLE;
+        node.handle(new Input.StreamAccepted(-1, UNKNOWN_PEER), 0, effects);
+        int messageFlags = Header.EXT_DATA;
         Header header =
-                new Header(7001, 0, 1, 0, member, new BitSet(), "", "127.0.0.1", 0, 17001, Flags.MASTER, false, marks);
-        for (Extension each : List.of(Extension.shard(" \n".repeat(20)), Extension.text(Extension.HOSTNAME, "a b\n"))) {
-            Gossip gossip = new Gossip(Greeting.PING, List.of(), List.of(each), 0);
+                new Header(7001, 0, 1, 0, member, new BitSet(), "", "127.0.0.1", 0, 17001, Flags.MASTER, false, messageFlags);
+        for (Extension extension : List.of(Extension.shard(" \n".repeat(20)), Extension.text(Extension.HOSTNAME, "a b\n"))) {
+            Gossip gossip = new Gossip(GossipType.PING, List.of(), List.of(extension), 0);
             node.handle(new Input.StreamBytes(-1, BusCodec.encode(new Message(header, gossip))), 0, effects);
         }
-        assertThat(node.context().counts).containsEntry("ping_received", 2L);
+        assertThat(node.context().metrics).containsEntry("ping_received", 2L);
         node = new RedisMachine(settings, NodesConf.text(node.context()), new SplittableRandom(1));
         assertThat(node.context().cluster.nodes()).hasSize(2);
     }
@@ -321,12 +321,12 @@ class HostileTest {
         assertThat(replica.context().cluster.self.shard).isEqualTo(shard);
         replica = new RedisMachine(settings, NodesConf.text(replica.context()), new SplittableRandom(1));
         assertThat(replica.context().cluster.nodes())
-                .extracting(each -> each.shard)
+                .extracting(node -> node.shard)
                 .containsExactly(shard, shard);
     }
 
     @Test
-    void aSlowStartMakesNobodySuspect() throws Exception {
+    void aSlowStartCausesNoSuspicion() throws Exception {
         String stored = SELF + " 127.0.0.1:7000@17000 myself,master - 0 0 0 connected\n"
                 + "e".repeat(40) + " 127.0.0.1:7001@17001,,tls-port=0,shard-id=" + "d".repeat(40)
                 + " master - 0 0 3 connected 0-100 200 [300->-" + SELF + "]\nvars currentEpoch 5 lastVoteEpoch 0\n";

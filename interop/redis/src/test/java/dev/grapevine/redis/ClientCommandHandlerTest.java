@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What clients of Redis hear from an observer. */
-class ClientsTest {
+/** Tests an observer's replies to Redis clients. */
+class ClientCommandHandlerTest {
     private static final String SELF = "f".repeat(40);
 
     private final RedisMachine observer = new RedisMachine(
@@ -21,18 +21,18 @@ class ClientsTest {
                     + " 127.0.0.1:7001@17001 master - 0 0 1 connected 0-16383\n",
             new SplittableRandom(1));
 
-    private String ask(String... words) {
+    private String execute(String... arguments) {
         Effects effects = new Effects();
-        observer.handle(new Input.CommandReceived(1, new RedisCommand.Client(List.of(words), false)), 0, effects);
+        observer.handle(new Input.CommandReceived(1, new RedisCommand.Client(List.of(arguments), false)), 0, effects);
         return effects.list().stream()
                 .filter(Effect.Complete.class::isInstance)
-                .map(each -> String.valueOf(((Effect.Complete) each).result()))
+                .map(effect -> String.valueOf(((Effect.Complete) effect).result()))
                 .findFirst()
                 .orElseThrow()
                 .replace("\r\n", "~");
     }
 
-    /** Lettuce gives these to all masters, so an error would be one for its application. */
+    /** Lettuce sends these to all masters, so an error would reach its application. */
     @ParameterizedTest
     @CsvSource({
         "KEYS *, *0~",
@@ -47,21 +47,21 @@ class ClientsTest {
         "FUNCTION LOAD #!lua, -ERR Library name was not given~",
         "PUBLISH channel message, :0~"
     })
-    void commandsForAllMastersFindAnEmptyServer(String command, String answer) {
-        String[] words = command.split(" ");
-        for (int i = 0; i < words.length; i++) words[i] = words[i].replace('_', ' ');
-        assertThat(ask(words)).isEqualTo(answer);
+    void commandsForAllMastersFindAnEmptyServer(String command, String reply) {
+        String[] arguments = command.split(" ");
+        for (int i = 0; i < arguments.length; i++) arguments[i] = arguments[i].replace('_', ' ');
+        assertThat(execute(arguments)).isEqualTo(reply);
     }
 
     @Test
-    void commandsWithAKeyGoToItsOwnerAndOthersAreRefused() {
-        assertThat(ask("GET", "foo")).isEqualTo("-MOVED 12182 127.0.0.1:7001~");
-        assertThat(ask("EVAL", "return 1", "1", "foo")).isEqualTo("-MOVED 12182 127.0.0.1:7001~");
-        assertThat(ask("SUBSCRIBE", "foo")).startsWith("-ERR");
-        assertThat(ask("SHUTDOWN")).startsWith("-ERR");
-        assertThat(ask("INFO"))
+    void redirectsKeyCommandsAndRejectsOthers() {
+        assertThat(execute("GET", "foo")).isEqualTo("-MOVED 12182 127.0.0.1:7001~");
+        assertThat(execute("EVAL", "return 1", "1", "foo")).isEqualTo("-MOVED 12182 127.0.0.1:7001~");
+        assertThat(execute("SUBSCRIBE", "foo")).startsWith("-ERR");
+        assertThat(execute("SHUTDOWN")).startsWith("-ERR");
+        assertThat(execute("INFO"))
                 .as("clients that look for a server with room choose another one")
                 .contains("connected_clients:2147483647~");
-        assertThat(ask("ECHO", "\u00c3\u00a9")).as("bytes stay bytes").isEqualTo("$2~\u00c3\u00a9~");
+        assertThat(execute("ECHO", "\u00c3\u00a9")).as("bytes stay bytes").isEqualTo("$2~\u00c3\u00a9~");
     }
 }

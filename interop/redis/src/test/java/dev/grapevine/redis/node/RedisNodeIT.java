@@ -1,5 +1,6 @@
 package dev.grapevine.redis.node;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,11 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Observers on real sockets. The agent's tests have them among real servers. */
+/** Tests observers on real sockets. The system tests run them among real servers. */
 @Timeout(60)
-class RedisNodeTest {
+class RedisNodeIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(50);
+
     private static RedisNodeBuilder node() {
-        return RedisNode.builder().bind(Address.loopback(0)).timeout(Duration.ofSeconds(5));
+        return RedisNode.builder().bind(Address.loopback(0)).nodeTimeout(Duration.ofSeconds(5));
     }
 
     private static String seed(RedisNode node) {
@@ -38,17 +41,17 @@ class RedisNodeTest {
             String id;
             int port;
             try (RedisNode second =
-                    node().directory(folder).seeds(List.of(seed(first))).start()) {
+                    node().dataDirectory(folder).seeds(List.of(seed(first))).start()) {
                 id = second.id();
                 port = second.port();
                 assertThat(second.members()).extracting(RedisMember::id).containsExactly(id, first.id());
-                while (!Files.exists(folder.resolve("nodes.conf"))
-                        || !Files.readString(folder.resolve("nodes.conf")).contains(first.id())) Thread.sleep(20);
+                Path nodesConf = folder.resolve("nodes.conf");
+await().atMost(TIMEOUT).until(() -> Files.exists(nodesConf) && Files.readString(nodesConf).contains(first.id()));
             }
             try (RedisNode again =
-                    node().directory(folder).bind(Address.loopback(port)).start()) {
+                    node().dataDirectory(folder).bind(Address.loopback(port)).start()) {
                 assertThat(again.id()).isEqualTo(id);
-                while (!again.members().getLast().isLinked()) Thread.sleep(20);
+                await().atMost(TIMEOUT).until(() -> again.members().getLast().isConnected());
                 assertThat(first.members()).extracting(RedisMember::id).containsExactly(first.id(), id);
             }
         }
@@ -60,7 +63,7 @@ class RedisNodeTest {
         try (RedisNode first = node().start();
                 RedisNode second = node().seeds(List.of(seed(first))).start()) {
             first.onPublished(received::add);
-            while (first.members().size() < 2) Thread.sleep(20);
+            await().atMost(TIMEOUT).until(() -> first.members().size() >= 2);
             second.publish("news", "hello");
             Published message = received.poll(30, TimeUnit.SECONDS);
             assertThat(StandardCharsets.UTF_8.decode(message.message()).toString())
@@ -69,8 +72,8 @@ class RedisNodeTest {
         }
     }
 
-    /** What the client port answers before it closes the connection. */
-    private static String talk(RedisNode node, String text) throws IOException {
+    /** Sends {@code text} to the client port and returns everything received until the connection closes. */
+    private static String exchange(RedisNode node, String text) throws IOException {
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
             client.setSoTimeout(10_000);
             client.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
@@ -79,20 +82,20 @@ class RedisNodeTest {
     }
 
     @Test
-    void webPagesAndLongCommandsDoNothing() throws Exception {
+    void ignoresHttpRequestsAndOversizedCommands() throws Exception {
         try (RedisNode node = node().start()) {
-            assertThat(talk(node, "POST / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
+            assertThat(exchange(node, "POST / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
                     .isEmpty();
-            assertThat(talk(node, "PUT / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
+            assertThat(exchange(node, "PUT / HTTP/1.1\r\nHost: x\r\n\r\nPING\r\nQUIT\r\n"))
                     .doesNotContain("PONG");
             String half = "$40000\r\n" + "x".repeat(40_000) + "\r\n";
-            assertThat(talk(node, "*3\r\n$7\r\nPUBLISH\r\n" + half + half + "QUIT\r\n"))
+            assertThat(exchange(node, "*3\r\n$7\r\nPUBLISH\r\n" + half + half + "QUIT\r\n"))
                     .startsWith("-ERR too long");
         }
     }
 
     @Test
-    void aSeedThatIsNoClusterIsNamed() throws Exception {
+    void reportsAnUnreachableSeed() throws Exception {
         int free;
         try (RedisNode gone = node().start()) {
             free = gone.port();

@@ -3,7 +3,7 @@ package dev.grapevine.cassandra;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.LinkKind;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.core.Address;
@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** An observer, and the only node of a cluster, whose part the test plays. The node has answered the first echo. */
-final class Scripted {
+/** An observer of a single-node cluster whose messages the test supplies. The first echo has been answered. */
+final class ScriptedNode {
     static final long SECOND = 1_000_000_000L;
     static final long EPOCH_MILLIS = 1_797_000_000_000L;
     static final Address NODE = Address.parse("10.0.0.1", 7000);
@@ -31,41 +31,41 @@ final class Scripted {
     private final Effects effects = new Effects();
     private final long link;
 
-    Scripted() {
-        give(new Input.WallClock(EPOCH_MILLIS));
-        give(new Input.Tick());
+    ScriptedNode() {
+        handle(new Input.WallClock(EPOCH_MILLIS));
+        handle(new Input.Tick());
         link = accept();
-        send(link, Initiate.of(NODE, LinkKind.URGENT).encode());
+        send(link, Initiate.of(NODE, ConnectionType.URGENT).encode());
         send(link, Message.of(1, 0, 10_000, Verb.ECHO_RSP, new byte[0]).encode());
     }
 
-    List<Effect> give(Input input) {
+    List<Effect> handle(Input input) {
         effects.clear();
         observer.handle(input, nowNanos, effects);
-        for (Effect each : effects.list()) if (each instanceof Effect.Publish(CassandraEvent event)) events.add(event);
+        for (Effect effect : effects.list()) if (effect instanceof Effect.Publish(CassandraEvent event)) events.add(event);
         return List.copyOf(effects.list());
     }
 
     long accept() {
-        give(new Input.StreamAccepted(--streams, NODE));
+        handle(new Input.StreamAccepted(--streams, NODE));
         return streams;
     }
 
     List<Effect> send(long stream, ByteBuffer bytes) {
-        return give(new Input.StreamBytes(stream, bytes));
+        return handle(new Input.StreamBytes(stream, bytes));
     }
 
-    Picture look() {
-        for (Effect each : give(new Input.CommandReceived(1, new CassandraCommand.Look())))
-            if (each instanceof Effect.Complete(long id, Picture picture)) return picture;
-        throw new AssertionError("no answer");
+    ClusterSnapshot snapshot() {
+        for (Effect effect : handle(new Input.CommandReceived(1, new CassandraCommand.GetSnapshot())))
+            if (effect instanceof Effect.Complete(long id, ClusterSnapshot snapshot)) return snapshot;
+        throw new AssertionError("the command did not complete");
     }
 
-    /** Runs for some seconds, in which the node answers every question with all that it knows. */
+    /** Runs for some seconds, in which the node responds to every SYN with its full state. */
     void run(int seconds, Map<Address, EndpointState> known) {
         for (int i = 0; i < seconds; i++) {
             nowNanos += SECOND;
-            give(new Input.Tick());
+            handle(new Input.Tick());
             send(
                     link,
                     Message.of(1, 0, 9, Verb.GOSSIP_DIGEST_ACK, new Gossip.Ack(List.of(), known).encode())

@@ -5,7 +5,7 @@ import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.LinkKind;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.cassandra.wire.VersionedValue;
@@ -19,23 +19,23 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a visible observer publishes of itself: the highest messaging version it speaks and the lowest release in the
- * cluster, without which nodes would believe that an upgrade is under way. Never a status or tokens: these would make it
- * a node of the ring.
+ * The state that a visible observer publishes: its highest messaging version and the lowest release in the cluster,
+ * without which nodes would assume that an upgrade is in progress. It never has a status or tokens, which would make it
+ * a ring member.
  */
-final class Presence {
-    private static final ByteBuffer LARGE = ByteBuffer.wrap(new byte[] {(byte) LinkKind.LARGE.ordinal()});
+final class LocalEndpointState {
+    private static final ByteBuffer LARGE = ByteBuffer.wrap(new byte[] {(byte) ConnectionType.LARGE.ordinal()});
 
     private final Address self;
     private int generation;
     private int version;
     private EndpointState state = new EndpointState(0, 0, new TreeMap<>());
 
-    Presence(Address self) {
+    LocalEndpointState(Address self) {
         this.self = self;
     }
 
-    /** Whether it was announced. Before that, the cluster's memory of an earlier run must be known. */
+    /** Returns whether a generation has been chosen, which requires knowing the one from any earlier run. */
     boolean isAnnounced() {
         return generation != 0;
     }
@@ -48,15 +48,15 @@ final class Presence {
         return state;
     }
 
-    /** A second has passed: the next heartbeat, and the lowest release of the nodes that are up. */
-    void beat(EndpointTable table) {
+    /** Advances the heartbeat and publishes the lowest release of the nodes that are up. Called once a second. */
+    void heartbeat(EndpointTable table) {
         if (!isAnnounced()) return;
         TreeMap<Integer, VersionedValue> values = new TreeMap<>(state.values());
         publish(values, ApplicationState.NET_VERSION, String.valueOf(Initiate.MAX_VERSION));
         String lowest = "";
-        for (Known each : table.all()) {
-            String release = each.state.value(ApplicationState.RELEASE_VERSION);
-            if (each.liveness == Liveness.UP && (lowest.isEmpty() || isLower(release, lowest))) lowest = release;
+        for (EndpointEntry entry : table.all()) {
+            String release = entry.state.value(ApplicationState.RELEASE_VERSION);
+            if (entry.liveness == Liveness.UP && (lowest.isEmpty() || isLower(release, lowest))) lowest = release;
         }
         if (!lowest.isEmpty()) publish(values, ApplicationState.RELEASE_VERSION, lowest);
         state = new EndpointState(generation, ++version, values);
@@ -68,18 +68,18 @@ final class Presence {
     }
 
     private static boolean isLower(String release, String other) {
-        String[] mine = release.split("\\D+");
-        String[] theirs = other.split("\\D+");
-        for (int i = 0; i < Math.min(mine.length, theirs.length); i++)
-            if (!mine[i].equals(theirs[i])) {
-                if (mine[i].length() != theirs[i].length()) return mine[i].length() < theirs[i].length();
-                return mine[i].compareTo(theirs[i]) < 0;
+        String[] parts = release.split("\\D+");
+        String[] otherParts = other.split("\\D+");
+        for (int i = 0; i < Math.min(parts.length, otherParts.length); i++)
+            if (!parts[i].equals(otherParts[i])) {
+                if (parts[i].length() != otherParts[i].length()) return parts[i].length() < otherParts[i].length();
+                return parts[i].compareTo(otherParts[i]) < 0;
             }
         return false;
     }
 
     /**
-     * Nodes ignore whoever comes back with an old generation, so ours must be above all that they remember.
+     * Chooses a generation above any that the cluster remembers, since nodes ignore an older one.
      *
      * @param remembered the generation that a node has for us; 0 for none
      */
@@ -90,16 +90,16 @@ final class Presence {
         state = new EndpointState(generation, 0, new TreeMap<>());
     }
 
-    /** What a visible observer answers. */
-    record Reply(LinkKind kind, int verb, byte[] payload) {}
+    /** A response from a visible observer. */
+    record Reply(ConnectionType kind, int verb, byte[] payload) {}
 
-    /** Answers what nodes ask of every gossip member. Without answers they would wait, or take it for dead. */
+    /** Responds to the requests that every gossip member receives; otherwise nodes would wait or mark it down. */
     @Nullable
     Reply reply(Address from, Message message, EndpointTable table) {
         switch (message.verb()) {
             case Verb.GOSSIP_DIGEST_SYN -> {
                 Gossip.Ack ack = compare(Gossip.syn(message.payload()).digests(), table);
-                return new Reply(LinkKind.URGENT, ack.verb(), ack.encode());
+                return new Reply(ConnectionType.URGENT, ack.verb(), ack.encode());
             }
             case Verb.GOSSIP_DIGEST_ACK2 -> {
                 Map<Address, EndpointState> states =
@@ -109,25 +109,25 @@ final class Presence {
                 return null;
             }
             case Verb.GOSSIP_SHUTDOWN -> {
-                // Before version 13 it is empty, and the other nodes tell of it.
+                // Before version 13 the payload is empty, and the state arrives through other nodes.
                 if (message.payload().hasRemaining()) table.apply(Map.of(from, Gossip.state(message.payload())), from);
                 return null;
             }
             case Verb.ECHO_REQ -> {
-                return new Reply(LinkKind.URGENT, Verb.ECHO_RSP, new byte[0]);
+                return new Reply(ConnectionType.URGENT, Verb.ECHO_RSP, new byte[0]);
             }
             case Verb.PING_REQ -> {
                 boolean isLarge = message.payload().equals(LARGE);
-                return new Reply(isLarge ? LinkKind.LARGE : LinkKind.SMALL, Verb.PING_RSP, new byte[0]);
+                return new Reply(isLarge ? ConnectionType.LARGE : ConnectionType.SMALL, Verb.PING_RSP, new byte[0]);
             }
             case Verb.SCHEMA_VERSION_REQ -> {
-                Known known = table.get(from);
-                byte[] schema = known == null ? new byte[0] : bytes(known.state.value(ApplicationState.SCHEMA));
-                // An observer has no schema and agrees with everybody.
-                return schema.length == 0 ? null : new Reply(LinkKind.SMALL, Verb.SCHEMA_VERSION_RSP, schema);
+                EndpointEntry entry = table.get(from);
+                byte[] schema = entry == null ? new byte[0] : bytes(entry.state.value(ApplicationState.SCHEMA));
+                // An observer has no schema, so it echoes the sender's version.
+                return schema.length == 0 ? null : new Reply(ConnectionType.SMALL, Verb.SCHEMA_VERSION_RSP, schema);
             }
             default -> {
-                return null; // the others await no answer from a node without data
+                return null; // other verbs need no response from a node without data
             }
         }
     }
@@ -139,26 +139,26 @@ final class Presence {
                     .putLong(parsed.getMostSignificantBits())
                     .putLong(parsed.getLeastSignificantBits())
                     .array();
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException e) {
             return new byte[0];
         }
     }
 
-    /** Requests what we lack, and sends our own state if the node names us, but never the state of others. */
+    /** Requests what we lack, and includes our own state if the SYN lists us. Never sends the state of other nodes. */
     private Gossip.Ack compare(List<Digest> digests, EndpointTable table) {
-        List<Digest> wanted = new ArrayList<>();
+        List<Digest> requested = new ArrayList<>();
         Map<Address, EndpointState> states = new TreeMap<>();
-        for (Digest each : digests) {
-            if (each.endpoint().equals(self)) {
+        for (Digest digest : digests) {
+            if (digest.endpoint().equals(self)) {
                 states.put(self, state);
                 continue;
             }
-            Known known = table.get(each.endpoint());
-            if (known == null || each.generation() > known.state.generation())
-                wanted.add(new Digest(each.endpoint(), each.generation(), 0));
-            else if (each.generation() == known.state.generation() && each.maxVersion() > known.state.maxVersion())
-                wanted.add(new Digest(each.endpoint(), each.generation(), known.state.maxVersion()));
+            EndpointEntry entry = table.get(digest.endpoint());
+            if (entry == null || digest.generation() > entry.state.generation())
+                requested.add(new Digest(digest.endpoint(), digest.generation(), 0));
+            else if (digest.generation() == entry.state.generation() && digest.maxVersion() > entry.state.maxVersion())
+                requested.add(new Digest(digest.endpoint(), digest.generation(), entry.state.maxVersion()));
         }
-        return new Gossip.Ack(wanted, states);
+        return new Gossip.Ack(requested, states);
     }
 }

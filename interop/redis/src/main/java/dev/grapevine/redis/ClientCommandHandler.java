@@ -19,39 +19,39 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers clients of a node without data. {@code redis-cli} and cluster clients contact every node that they see: they
- * ask for the cluster's shape, and are sent on to the owners of their keys.
+ * Handles client commands on a node without data. {@code redis-cli} and cluster clients contact every node they see:
+ * they get the cluster topology, and are redirected to the owners of their keys.
  */
-final class Clients {
-    private static final String VERSION = "7.0.15"; // whose commands these are
+final class ClientCommandHandler {
+    private static final String VERSION = "7.0.15"; // the version whose commands are emulated
     private static final int DECIMAL = 10;
     private static final Pattern LIBRARY = Pattern.compile("name=(\\S+)");
 
-    private final Context context;
+    private final RedisContext context;
     private final RedisMachine machine;
 
-    Clients(Context context, RedisMachine machine) {
+    ClientCommandHandler(RedisContext context, RedisMachine machine) {
         this.context = context;
         this.machine = machine;
     }
 
-    /** The answer in RESP; empty if there must be none. */
-    String answer(List<String> command, boolean isThree) {
-        Resp resp = new Resp(isThree);
+    /** Returns the RESP reply, or an empty string if none must be sent. */
+    String handle(List<String> command, boolean resp3) {
+        Resp resp = new Resp(resp3);
         String name = word(command, 0);
         switch (name) {
             case "PING", "ECHO" -> {
-                if (command.size() > 1) resp.word(command.get(1));
+                if (command.size() > 1) resp.rawBulk(command.get(1));
                 else resp.simple("PONG");
             }
-            case "HELLO" -> hello(resp, isThree);
+            case "HELLO" -> hello(resp, resp3);
             case "INFO" -> resp.verbatim(info());
             case "AUTH", "CLIENT", "SELECT", "READONLY", "READWRITE", "ASKING", "QUIT" -> resp.ok();
             case "COMMAND", "CONFIG", "KEYS" -> resp.array(0);
-            // Lettuce asks all masters, and fails for its application if one refuses.
+            // Lettuce sends these to all masters and fails if one returns an error.
             case "DBSIZE", "WAIT" -> resp.number(0);
             case "SCAN" -> resp.array(2).bulk("0").array(0);
-            case "RANDOMKEY" -> resp.nothing();
+            case "RANDOMKEY" -> resp.nil();
             case "FLUSHALL", "FLUSHDB" -> resp.ok();
             case "SCRIPT", "FUNCTION" -> scripts(resp, word(command, 1), command);
             case "PUBLISH" -> {
@@ -60,7 +60,7 @@ final class Clients {
                     resp.number(0);
                 } else resp.error("ERR too long for an observer");
             }
-            // A replica that some operator gave us as its master. After an error it would try again at once, for ever.
+            // From a replica that was pointed at this node. It would retry an error immediately, in a tight loop.
             case "REPLCONF", "PSYNC", "SYNC" -> {}
             case "CLUSTER" -> cluster(resp, command);
             default -> redirect(resp, name, command);
@@ -72,10 +72,10 @@ final class Clients {
         return index < command.size() ? command.get(index).toUpperCase(Locale.ROOT) : "";
     }
 
-    private void hello(Resp resp, boolean isThree) {
+    private void hello(Resp resp, boolean resp3) {
         resp.map(7).bulk("server").bulk("redis").bulk("version").bulk(VERSION);
         resp.bulk("proto")
-                .number(isThree ? 3 : 2)
+                .number(resp3 ? 3 : 2)
                 .bulk("id")
                 .number(1)
                 .bulk("mode")
@@ -83,10 +83,10 @@ final class Clients {
         resp.bulk("role").bulk("master").bulk("modules").array(0);
     }
 
-    /** This node runs none, but names them as a server that does. */
-    private static void scripts(Resp resp, String what, List<String> command) {
+    /** Emulates the replies of a server with scripting, without storing or running anything. */
+    private static void scripts(Resp resp, String subcommand, List<String> command) {
         String code = command.getLast();
-        switch (what) {
+        switch (subcommand) {
             case "LIST" -> resp.array(0);
             case "EXISTS" -> {
                 resp.array(command.size() - 2);
@@ -106,8 +106,8 @@ final class Clients {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest(code.getBytes(StandardCharsets.ISO_8859_1));
             return HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible); // every Java has it
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e); // every JDK has SHA-1
         }
     }
 
@@ -115,7 +115,9 @@ final class Clients {
         return ByteBuffer.wrap(word.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Lettuce subscribes at the node that has fewest clients. This one delivers nothing, so it seems to be full. */
+    /**
+     * Lettuce subscribes on the node with the fewest clients. This node delivers nothing, so it reports the maximum.
+     */
     private static String info() {
         return "# Server\r\nredis_version:" + VERSION + "\r\nredis_mode:cluster\r\n"
                 + "# Clients\r\nconnected_clients:" + Integer.MAX_VALUE + "\r\n"
@@ -127,7 +129,7 @@ final class Clients {
                 + "# Keyspace\r\n";
     }
 
-    /** This node has no keys, so the owner must answer. */
+    /** Redirects a command to the owner of its key. */
     private void redirect(Resp resp, String name, List<String> command) {
         int key = switch (name) {
             case "SUBSCRIBE", "PSUBSCRIBE", "ACL", "DEBUG", "LATENCY", "SLOWLOG", "MODULE", "REPLICAOF", "SLAVEOF" -> 0;
@@ -145,28 +147,28 @@ final class Clients {
                     "BITOP" -> 2;
             case "XREAD", "XREADGROUP" ->
                 command.stream()
-                                .map(each -> each.toUpperCase(Locale.ROOT))
+                                .map(argument -> argument.toUpperCase(Locale.ROOT))
                                 .toList()
                                 .indexOf("STREAMS")
                         + 1;
             default -> 1;
         };
         if (key == 0 || key >= command.size()) {
-            resp.error("ERR '" + name.toLowerCase(Locale.ROOT) + "' is not for an observer, which has no data");
+            resp.error("ERR '" + name.toLowerCase(Locale.ROOT) + "' is not supported by an observer, which has no data");
             return;
         }
         int slot = Slots.of(command.get(key).getBytes(StandardCharsets.ISO_8859_1));
-        ClusterNode owner = context.claims.ownerOf(slot);
+        ClusterNode owner = context.slots.ownerOf(slot);
         if (owner == null || owner.bus == null || owner.is(Flags.NOADDR))
             resp.error("CLUSTERDOWN Hash slot not served");
         else resp.error("MOVED " + slot + " " + owner.bus.host() + ":" + owner.port);
     }
 
     private void cluster(Resp resp, List<String> command) {
-        String what = word(command, 1);
+        String subcommand = word(command, 1);
         String argument = command.size() > 2 ? command.get(2) : "";
         Cluster cluster = context.cluster;
-        switch (what) {
+        switch (subcommand) {
             case "NODES" -> resp.verbatim(NodesConf.lines(context, false));
             case "INFO" -> resp.verbatim(clusterInfo());
             case "MYID" -> resp.bulk(cluster.self.id);
@@ -180,7 +182,7 @@ final class Clients {
             case "COUNT-FAILURE-REPORTS", "REPLICAS", "SLAVES" -> {
                 ClusterNode node = cluster.find(argument);
                 if (node == null) resp.error("ERR Unknown node " + argument);
-                else if (what.startsWith("COUNT")) resp.number(context.detector.reports(node));
+                else if (subcommand.startsWith("COUNT")) resp.number(context.detector.failureReportCount(node));
                 else
                     resp.bulks(NodesConf.lines(context, false)
                             .lines()
@@ -188,30 +190,30 @@ final class Clients {
                             .toList());
             }
             case "MEET" -> meet(resp, command);
-            case "FORGET" -> done(resp, machine.forget(argument));
+            case "FORGET" -> okOrError(resp, machine.forget(argument));
             case "RESET" -> {
-                for (ClusterNode each : cluster.others()) context.gossips.forget(each, 0, "this node was reset");
-                context.journal.note(
+                for (ClusterNode member : cluster.others()) context.gossip.forget(member, 0, "this node was reset");
+                context.events.record(
                         Kind.EVICTED,
                         cluster.self,
                         "an operator has removed this node from the cluster",
-                        List.of("it was given CLUSTER RESET"));
+                        List.of("it received CLUSTER RESET"));
                 resp.ok();
             }
             case "SAVECONFIG" -> {
-                context.store();
+                context.saveConfig();
                 resp.ok();
             }
-            // redis-cli tells every master who got a moved slot. This one learns it from the owner.
+            // redis-cli sends SETSLOT NODE to every master after a migration. This node learns it from the new owner.
             case "SETSLOT" ->
-                done(resp, word(command, 3).equals("NODE") ? null : "this is an observer, which takes no slots");
-            default -> resp.error("ERR '" + what + "' is not for an observer. Try another node.");
+                okOrError(resp, word(command, 3).equals("NODE") ? null : "an observer cannot own slots");
+            default -> resp.error("ERR '" + subcommand + "' is not supported by an observer. Try another node.");
         }
     }
 
-    private static void done(Resp resp, @Nullable String refusal) {
-        if (refusal == null) resp.ok();
-        else resp.error("ERR " + refusal);
+    private static void okOrError(Resp resp, @Nullable String error) {
+        if (error == null) resp.ok();
+        else resp.error("ERR " + error);
     }
 
     private void meet(Resp resp, List<String> command) {
@@ -225,8 +227,8 @@ final class Clients {
                 resp.ok();
                 return;
             }
-        } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
-            // as below
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            // reported below
         }
         resp.error("ERR Invalid node address specified: " + String.join(":", command.subList(2, command.size())));
     }
@@ -236,57 +238,57 @@ final class Clients {
         int assigned = 0;
         int suspected = 0;
         int failed = 0;
-        for (ClusterNode each : cluster.nodes()) {
-            int owned = each.slots.cardinality();
+        for (ClusterNode member : cluster.nodes()) {
+            int owned = member.slots.cardinality();
             assigned += owned;
-            if (each.is(Flags.FAIL)) failed += owned;
-            else if (each.is(Flags.PFAIL)) suspected += owned;
+            if (member.is(Flags.FAIL)) failed += owned;
+            else if (member.is(Flags.PFAIL)) suspected += owned;
         }
-        Map<String, Object> figures = new java.util.LinkedHashMap<>();
-        figures.put("state", context.claims.isDown() ? "fail" : "ok");
-        figures.put("slots_assigned", assigned);
-        figures.put("slots_ok", assigned - suspected - failed);
-        figures.put("slots_pfail", suspected);
-        figures.put("slots_fail", failed);
-        figures.put("known_nodes", cluster.nodes().size());
-        figures.put("size", cluster.size());
-        figures.put("current_epoch", cluster.currentEpoch);
-        figures.put("my_epoch", cluster.self.configEpoch);
-        for (String way : List.of("_sent", "_received")) {
+        Map<String, Object> fields = new java.util.LinkedHashMap<>();
+        fields.put("state", context.slots.isDown() ? "fail" : "ok");
+        fields.put("slots_assigned", assigned);
+        fields.put("slots_ok", assigned - suspected - failed);
+        fields.put("slots_pfail", suspected);
+        fields.put("slots_fail", failed);
+        fields.put("known_nodes", cluster.nodes().size());
+        fields.put("size", cluster.size());
+        fields.put("current_epoch", cluster.currentEpoch);
+        fields.put("my_epoch", cluster.self.configEpoch);
+        for (String direction : List.of("_sent", "_received")) {
             long sum = 0;
-            for (Map.Entry<String, Long> each : context.counts.entrySet())
-                if (each.getKey().endsWith(way)) {
-                    figures.put("stats_messages_" + each.getKey(), each.getValue());
-                    sum += each.getValue();
+            for (Map.Entry<String, Long> entry : context.metrics.entrySet())
+                if (entry.getKey().endsWith(direction)) {
+                    fields.put("stats_messages_" + entry.getKey(), entry.getValue());
+                    sum += entry.getValue();
                 }
-            figures.put("stats_messages" + way, sum);
+            fields.put("stats_messages" + direction, sum);
         }
         StringBuilder text = new StringBuilder();
-        figures.forEach((name, value) ->
+        fields.forEach((name, value) ->
                 text.append("cluster_").append(name).append(':').append(value).append("\r\n"));
         return text.toString();
     }
 
     private void slots(Resp resp) {
-        Map<Integer, Integer> ranges = new TreeMap<>(); // from the first slot to the end
-        for (ClusterNode each : context.cluster.nodes())
-            for (int from = each.slots.nextSetBit(0); from >= 0; ) {
-                int end = each.slots.nextClearBit(from);
+        Map<Integer, Integer> ranges = new TreeMap<>(); // first slot to end (exclusive)
+        for (ClusterNode member : context.cluster.nodes())
+            for (int from = member.slots.nextSetBit(0); from >= 0; ) {
+                int end = member.slots.nextClearBit(from);
                 ranges.put(from, end);
-                from = each.slots.nextSetBit(end);
+                from = member.slots.nextSetBit(end);
             }
         resp.array(ranges.size());
         ranges.forEach((from, end) -> {
-            ClusterNode owner = context.claims.ownerOf(from);
+            ClusterNode owner = context.slots.ownerOf(from);
             List<ClusterNode> nodes = new ArrayList<>();
             if (owner != null) {
                 nodes.add(owner);
-                for (ClusterNode each : context.cluster.replicasOf(owner))
-                    if (!each.is(Flags.FAIL) && each.offset != 0) nodes.add(each);
+                for (ClusterNode member : context.cluster.replicasOf(owner))
+                    if (!member.is(Flags.FAIL) && member.offset != 0) nodes.add(member);
             }
             resp.array(2 + nodes.size()).number(from).number(end - 1);
-            for (ClusterNode each : nodes)
-                resp.array(4).bulk(host(each)).number(each.port).bulk(each.id).map(0);
+            for (ClusterNode member : nodes)
+                resp.array(4).bulk(host(member)).number(member.port).bulk(member.id).map(0);
         });
     }
 
@@ -306,31 +308,31 @@ final class Clients {
                 ranges.add(slots.nextClearBit(from) - 1);
             }
             resp.map(2).bulk("slots").array(ranges.size());
-            for (int each : ranges) resp.number(each);
+            for (int bound : ranges) resp.number(bound);
             List<ClusterNode> nodes = new ArrayList<>(List.of(master));
             nodes.addAll(context.cluster.replicasOf(master));
             resp.bulk("nodes").array(nodes.size());
-            for (ClusterNode each : nodes) {
-                resp.map(7).bulk("id").bulk(each.id).bulk("port").number(each.port);
-                resp.bulk("ip").bulk(host(each)).bulk("endpoint").bulk(host(each));
-                resp.bulk("role").bulk(each.isMaster() ? "master" : "replica");
-                resp.bulk("replication-offset").number(each.offset).bulk("health");
-                resp.bulk(each.is(Flags.FAIL) ? "fail" : each.isMaster() || each.offset != 0 ? "online" : "loading");
+            for (ClusterNode member : nodes) {
+                resp.map(7).bulk("id").bulk(member.id).bulk("port").number(member.port);
+                resp.bulk("ip").bulk(host(member)).bulk("endpoint").bulk(host(member));
+                resp.bulk("role").bulk(member.isMaster() ? "master" : "replica");
+                resp.bulk("replication-offset").number(member.offset).bulk("health");
+                resp.bulk(member.is(Flags.FAIL) ? "fail" : member.isMaster() || member.offset != 0 ? "online" : "loading");
             }
         }
     }
 
     private void links(Resp resp) {
         List<Link> links = new ArrayList<>();
-        for (ClusterNode each : context.cluster.nodes()) {
-            if (each.outbound != null) links.add(each.outbound);
-            if (each.inbound != null) links.add(each.inbound);
+        for (ClusterNode entry : context.cluster.nodes()) {
+            if (entry.outbound != null) links.add(entry.outbound);
+            if (entry.inbound != null) links.add(entry.inbound);
         }
         resp.array(links.size());
-        for (Link each : links) {
-            resp.map(3).bulk("direction").bulk(each.isOurs() ? "to" : "from").bulk("node");
-            resp.bulk(each.node == null ? "" : each.node.id);
-            resp.bulk("create-time").number(context.wall(each.openedAt));
+        for (Link entry : links) {
+            resp.map(3).bulk("direction").bulk(entry.isOutbound() ? "to" : "from").bulk("node");
+            resp.bulk(entry.node == null ? "" : entry.node.id);
+            resp.bulk("create-time").number(context.toEpochMillis(entry.openedAt));
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.grapevine.cassandra;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
-import dev.grapevine.cassandra.wire.LinkKind;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.cassandra.wire.VersionedValue;
@@ -23,12 +23,9 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A member of a cluster of its own kind that gossips as Cassandra does ({@code gms/Gossiper.java}): Scuttlebutt (van
- * Renesse et al., "Efficient reconciliation and flow control for anti-entropy protocols", 2008) with heartbeats, and
- * phi accrual for the silent ones.
- *
- * <p>It is for clusters of Java nodes and for the simulator. It must never join Cassandra's own nodes, since they would
- * take it for a part of their ring.
+ * A simulated node that gossips like Cassandra ({@code gms/Gossiper.java}): Scuttlebutt (van Renesse et al., "Efficient
+ * reconciliation and flow control for anti-entropy protocols", 2008) with heartbeats and a phi accrual failure
+ * detector. It must never join a real cluster, which would treat it as part of the ring.
  */
 public final class MemberMachine implements Machine {
     private static final long SECOND = 1_000_000_000L;
@@ -38,7 +35,7 @@ public final class MemberMachine implements Machine {
 
     private final MemberSettings settings;
     private final RandomGenerator random;
-    private final Links links;
+    private final Connections connections;
     private final EndpointTable table;
     private final List<Address> seeds;
     private EndpointState self = new EndpointState(0, 0, new TreeMap<>());
@@ -47,14 +44,14 @@ public final class MemberMachine implements Machine {
     private long wallMillis;
     private long wallNanos;
     private long roundNanos;
-    private long doubtUntilNanos;
+    private long noConvictionsUntilNanos;
     private long ids;
     private int version;
 
     public MemberMachine(MemberSettings settings, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
-        this.links = new Links(settings.address(), new Mail());
+        this.connections = new Connections(settings.address(), new MessageHandler());
         this.table = new EndpointTable(settings.phiThreshold(), false, event -> effects.add(new Effect.Publish(event)));
         this.seeds = new ArrayList<>(settings.seeds());
         seeds.remove(settings.address());
@@ -70,23 +67,23 @@ public final class MemberMachine implements Machine {
         }
         if (self.generation() == 0) start();
         table.begin(now, epochMillis());
-        links.begin(now, out);
-        links.handle(input);
+        connections.begin(now, out);
+        connections.handle(input);
         if (input instanceof Input.CommandReceived(long id, Command command)) {
-            if (!(command instanceof CassandraCommand.Look))
-                throw new IllegalArgumentException(command + " is no command of this machine");
+            if (!(command instanceof CassandraCommand.GetSnapshot))
+                throw new IllegalArgumentException("unsupported command: " + command);
             List<Endpoint> all =
-                    table.all().stream().map(each -> each.endpoint(now)).toList();
-            out.add(new Effect.Complete(id, new Picture(all, List.of(), true, links.refused())));
+                    table.all().stream().map(entry -> entry.endpoint(now)).toList();
+            out.add(new Effect.Complete(id, new ClusterSnapshot(all, List.of(), true, connections.rejected())));
         }
         if (input instanceof Input.Paused(long lostNanos) && lostNanos > PAUSE_NANOS)
-            doubtUntilNanos = now + PAUSE_NANOS;
+            noConvictionsUntilNanos = now + PAUSE_NANOS;
         if (now >= roundNanos) round();
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(links.nextDeadlineNanos(), roundNanos);
+        return Math.min(connections.nextDeadlineNanos(), roundNanos);
     }
 
     private long epochMillis() {
@@ -105,30 +102,30 @@ public final class MemberMachine implements Machine {
         self = new EndpointState(self.generation(), ++version, self.values());
         List<Address> live = new ArrayList<>();
         List<Address> unreachable = new ArrayList<>();
-        for (Known each : table.all())
-            if (each.liveness == Liveness.UP) live.add(each.address);
-            else if (!Endpoint.isDead(each.state)) unreachable.add(each.address);
+        for (EndpointEntry entry : table.all())
+            if (entry.liveness == Liveness.UP) live.add(entry.address);
+            else if (!Endpoint.isDead(entry.state)) unreachable.add(entry.address);
         boolean reachedSeed = false;
         if (!live.isEmpty()) {
             Address chosen = live.get(random.nextInt(live.size()));
             reachedSeed = seeds.contains(chosen);
-            offer(chosen);
+            sendSyn(chosen);
         }
         if (random.nextDouble() * (live.size() + 1) < unreachable.size())
-            offer(unreachable.get(random.nextInt(unreachable.size())));
+            sendSyn(unreachable.get(random.nextInt(unreachable.size())));
         int known = live.size() + unreachable.size();
         if (!seeds.isEmpty()
                 && (!reachedSeed || live.size() < seeds.size())
                 && (live.isEmpty() || random.nextDouble() * known < seeds.size()))
-            offer(seeds.get(random.nextInt(seeds.size())));
-        if (nowNanos >= doubtUntilNanos) for (Known each : table.all()) table.judge(each, settings.address(), false);
+            sendSyn(seeds.get(random.nextInt(seeds.size())));
+        if (nowNanos >= noConvictionsUntilNanos) for (EndpointEntry entry : table.all()) table.interpret(entry, settings.address(), false);
     }
 
-    private void offer(Address to) {
+    private void sendSyn(Address to) {
         List<Digest> digests = new ArrayList<>();
         digests.add(new Digest(settings.address(), self.generation(), self.maxVersion()));
-        for (Known each : table.all())
-            digests.add(new Digest(each.address, each.state.generation(), each.state.maxVersion()));
+        for (EndpointEntry entry : table.all())
+            digests.add(new Digest(entry.address, entry.state.generation(), entry.state.maxVersion()));
         Collections.shuffle(digests, random);
         send(to, new Gossip.Syn(settings.cluster(), Partitioner.MURMUR3.className(), digests));
     }
@@ -138,19 +135,19 @@ public final class MemberMachine implements Machine {
     }
 
     private void send(Address to, long id, long expiryMillis, int verb, byte[] payload) {
-        links.send(to, LinkKind.URGENT, Message.of(id, epochMillis(), expiryMillis, verb, payload));
+        connections.send(to, ConnectionType.URGENT, Message.of(id, epochMillis(), expiryMillis, verb, payload));
     }
 
-    /** Takes what arrives. */
-    private final class Mail implements Links.Owner {
+    /** Handles incoming messages. */
+    private final class MessageHandler implements Connections.Listener {
         @Override
         public boolean accepts(Address from) {
             return true;
         }
 
         @Override
-        public void onFailure(Address to, Trouble trouble) {
-            // Silence decides whether a member is down.
+        public void onFailure(Address to, ConnectFailure failure) {
+            // Only the failure detector marks members down.
         }
 
         @Override
@@ -159,8 +156,8 @@ public final class MemberMachine implements Machine {
                 switch (message.verb()) {
                     case Verb.GOSSIP_DIGEST_SYN -> {
                         Gossip.Syn syn = Gossip.syn(message.payload());
-                        if (syn.cluster().equals(settings.cluster())) send(from, answer(syn.digests()));
-                        else links.refuse();
+                        if (syn.cluster().equals(settings.cluster())) send(from, examine(syn.digests()));
+                        else connections.countRejected();
                     }
                     case Verb.GOSSIP_DIGEST_ACK -> {
                         Gossip.Ack ack = Gossip.ack(message.payload());
@@ -170,60 +167,60 @@ public final class MemberMachine implements Machine {
                     case Verb.GOSSIP_DIGEST_ACK2 ->
                         apply(Gossip.ack2(message.payload()).states(), from);
                     case Verb.ECHO_REQ -> send(from, message.id(), message.expiresMillis(), Verb.ECHO_RSP, new byte[0]);
-                    case Verb.ECHO_RSP -> table.answered(from);
+                    case Verb.ECHO_RSP -> table.onResponse(from);
                     default -> {
-                        // a ring's business
+                        // not gossip
                     }
                 }
-            } catch (MalformedPacketException malformed) {
-                links.refuse();
+            } catch (MalformedPacketException e) {
+                connections.countRejected();
             }
         }
     }
 
     private void apply(Map<Address, EndpointState> states, Address from) {
         states.remove(settings.address());
-        for (int refused = table.apply(states, from); refused > 0; refused--) links.refuse();
-        for (Address each : states.keySet()) {
-            Known known = table.get(each);
+        for (int rejected = table.apply(states, from); rejected > 0; rejected--) connections.countRejected();
+        for (Address address : states.keySet()) {
+            EndpointEntry known = table.get(address);
             if (known != null && known.liveness != Liveness.UP && known.mayBeUp())
-                send(each, ++ids, REQUEST_EXPIRY_MILLIS, Verb.ECHO_REQ, new byte[0]);
+                send(address, ++ids, REQUEST_EXPIRY_MILLIS, Verb.ECHO_REQ, new byte[0]);
         }
     }
 
     private EndpointState state(Address of) {
         if (of.equals(settings.address())) return self;
-        Known known = table.get(of);
+        EndpointEntry known = table.get(of);
         return known == null ? new EndpointState(0, 0, new TreeMap<>()) : known.state;
     }
 
-    /** Requests what is newer there, and sends what is newer here. Without digests, all that is known here. */
-    private Gossip.Ack answer(List<Digest> digests) {
-        List<Digest> wanted = new ArrayList<>();
+    /** Requests what the peer has newer and sends what is newer here. A SYN without digests gets the full state. */
+    private Gossip.Ack examine(List<Digest> digests) {
+        List<Digest> requested = new ArrayList<>();
         List<Digest> older = new ArrayList<>();
         if (digests.isEmpty()) {
             older.add(new Digest(settings.address(), 0, 0));
-            for (Known each : table.all()) older.add(new Digest(each.address, 0, 0));
+            for (EndpointEntry entry : table.all()) older.add(new Digest(entry.address, 0, 0));
         }
-        for (Digest each : digests) {
-            EndpointState ours = state(each.endpoint());
-            int maxVersion = ours.maxVersion();
-            boolean isSelf = each.endpoint().equals(settings.address());
-            if (isSelf || each.generation() < ours.generation()) older.add(new Digest(each.endpoint(), 0, 0));
-            else if (each.generation() > ours.generation())
-                wanted.add(new Digest(each.endpoint(), each.generation(), 0));
-            else if (each.maxVersion() > maxVersion)
-                wanted.add(new Digest(each.endpoint(), each.generation(), maxVersion));
-            else if (each.maxVersion() < maxVersion) older.add(each);
+        for (Digest entry : digests) {
+            EndpointState local = state(entry.endpoint());
+            int maxVersion = local.maxVersion();
+            boolean isSelf = entry.endpoint().equals(settings.address());
+            if (isSelf || entry.generation() < local.generation()) older.add(new Digest(entry.endpoint(), 0, 0));
+            else if (entry.generation() > local.generation())
+                requested.add(new Digest(entry.endpoint(), entry.generation(), 0));
+            else if (entry.maxVersion() > maxVersion)
+                requested.add(new Digest(entry.endpoint(), entry.generation(), maxVersion));
+            else if (entry.maxVersion() < maxVersion) older.add(entry);
         }
-        return new Gossip.Ack(wanted, newerThan(older));
+        return new Gossip.Ack(requested, newerThan(older));
     }
 
     private Map<Address, EndpointState> newerThan(List<Digest> digests) {
         Map<Address, EndpointState> newer = new LinkedHashMap<>();
-        for (Digest each : digests) {
-            EndpointState ours = state(each.endpoint());
-            if (ours.generation() != 0) newer.put(each.endpoint(), ours.newerThan(each.maxVersion()));
+        for (Digest digest : digests) {
+            EndpointState local = state(digest.endpoint());
+            if (local.generation() != 0) newer.put(digest.endpoint(), local.newerThan(digest.maxVersion()));
         }
         return newer;
     }

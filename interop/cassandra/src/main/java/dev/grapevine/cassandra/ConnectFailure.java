@@ -1,0 +1,42 @@
+package dev.grapevine.cassandra;
+
+import dev.grapevine.core.CloseReason;
+
+/** The reason why a node does not respond to an observer. */
+public enum ConnectFailure {
+    REFUSED("connection refused; gossip uses the storage port, usually 7000"),
+    UNREACHABLE("unreachable"),
+    HANDSHAKE_FAILED("handshake failed: only one side uses TLS, or this is not the storage port of"
+            + " Cassandra"),
+    TLS_REQUIRED("the node uses TLS but this observer does not"),
+    UNSUPPORTED_VERSION("unsupported messaging version; Cassandra 4.0 or later is required"),
+    NO_ECHO("no response: the node cannot connect back to this observer's address, or the local"
+            + " clock is more than five minutes behind"),
+    CLUSTER_MISMATCH("the node is up but ignores this observer's gossip: the cluster name or partitioner differs, or"
+            + " its gossip is disabled"),
+    TIMED_OUT("stopped responding");
+
+    private final String message;
+
+    ConnectFailure(String message) {
+        this.message = message;
+    }
+
+    /** Returns a description with likely causes, meant to follow the node's address. */
+    public String message() {
+        return message;
+    }
+
+    /** Returns whether each attempt causes a warning in the node's log. */
+    boolean isLogged() {
+        return this == HANDSHAKE_FAILED || this == TLS_REQUIRED || this == CLUSTER_MISMATCH;
+    }
+
+    static ConnectFailure of(CloseReason reason) {
+        return switch (reason) {
+            case REFUSED -> REFUSED;
+            case UNREACHABLE, TIMED_OUT, OVERLOADED -> UNREACHABLE;
+            case LOCAL, REMOTE, RESET -> HANDSHAKE_FAILED;
+        };
+    }
+}
