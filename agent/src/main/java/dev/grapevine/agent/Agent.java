@@ -2,11 +2,11 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.http.Certificate;
+import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Dashboard;
-import dev.grapevine.agent.http.HttpApi;
-import dev.grapevine.agent.http.HttpGate;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.AuthFilter;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ public final class Agent implements AutoCloseable {
         InetSocketAddress http = address(settings, "http.address", 8500);
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.text("http.token");
-        if (http != null) HttpGate.checkGuarded(http, token, settings.flag("http.open"));
+        if (http != null) AuthFilter.checkProtected(http, token, settings.flag("http.open"));
         Agent agent = new Agent(node(settings));
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token);
@@ -119,16 +119,16 @@ public final class Agent implements AutoCloseable {
         reload(settings);
         local.withdrawOthers(node.name());
         if (httpAddress != null) {
-            Set<String> names = new HashSet<>(HttpGate.ownNames());
+            Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.list("http.names"));
             Events events = new Events(catalog);
             SSLContext tls = tls(settings);
-            HttpApi api = listening(
+            ApiServer api = listening(
                     "http.address = " + settings.text("http.address"),
-                    () -> new HttpApi(
+                    () -> new ApiServer(
                             httpAddress,
                             tls,
-                            new HttpGate(token, names),
+                            new AuthFilter(token, names),
                             events.stream,
                             new ConsulApi(catalog, local, token != null),
                             new KeyValues(catalog),
@@ -153,7 +153,7 @@ public final class Agent implements AutoCloseable {
         String certificate = settings.text("http.certificate");
         String key = settings.text("http.private-key");
         if (certificate.isEmpty() && key.isEmpty()) return null;
-        return Certificate.context(Path.of(certificate), Path.of(key));
+        return ReloadingKeyStore.context(Path.of(certificate), Path.of(key));
     }
 
     @FunctionalInterface
@@ -180,13 +180,13 @@ public final class Agent implements AutoCloseable {
             List<Registration> wanted = settings.services();
             List<String> ids = wanted.stream().map(Registration::serviceId).toList();
             if (ids.stream().distinct().count() < ids.size())
-                throw new Refusal(400, "two have the same ID, which is the Name unless you set it: " + ids);
+                throw new HttpException(400, "two have the same ID, which is the Name unless you set it: " + ids);
             for (Registration each : wanted) local.check(each);
             node.setTags(settings.tags()); // the last step that may find a fault
             for (String gone : fromFile) if (!ids.contains(gone)) local.deregister(gone);
             fromFile = ids;
             for (Registration each : wanted) local.register(each, false);
-        } catch (Refusal wrong) {
+        } catch (HttpException wrong) {
             throw new IllegalArgumentException("services: " + wrong.getMessage(), wrong);
         }
     }

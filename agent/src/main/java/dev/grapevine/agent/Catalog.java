@@ -7,8 +7,8 @@ import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.Services.Instance;
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
@@ -144,9 +144,9 @@ final class Catalog {
         return ready || positive && missing != null && node.liveMembers() == 1;
     }
 
-    /** @throws Refusal if {@link #mayAnswer} says so */
+    /** @throws HttpException if {@link #mayAnswer} says so */
     void check(boolean positive) {
-        if (!mayAnswer(positive)) throw new Refusal(503, problem().orElse(""));
+        if (!mayAnswer(positive)) throw new HttpException(503, problem().orElse(""));
     }
 
     /** What keeps this agent from the cluster or from its data, as a sentence. */
@@ -162,10 +162,10 @@ final class Catalog {
      * Answers when a thing has changed since the index that the client knows, or at once. The answer says how old it is,
      * in the headers that clients of Consul read.
      */
-    Answer held(Request request, String thing, Supplier<Answer> answer) throws InterruptedException {
+    Response held(Request request, String thing, Supplier<Response> answer) throws InterruptedException {
         request.checkReads();
         if (!ready) {
-            Answer unused = answer.get(); // refuses now, not after a wait
+            Response unused = answer.get(); // refuses now, not after a wait
         }
         changes.await(thing, request);
         long index = changes.index(thing);

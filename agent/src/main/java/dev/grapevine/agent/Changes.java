@@ -1,6 +1,6 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import java.time.Duration;
 import java.util.Objects;
@@ -85,7 +85,7 @@ final class Changes {
         try {
             known = Long.parseLong(index);
         } catch (NumberFormatException malformed) {
-            throw new Refusal(400, "the index '" + index + "' is no number");
+            throw new HttpException(400, "the index '" + index + "' is no number");
         }
         String wait = request.query("wait");
         Duration time = wait == null || wait.isEmpty() ? Duration.ofMinutes(5) : Durations.parse(wait);

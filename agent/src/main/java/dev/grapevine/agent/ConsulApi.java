@@ -7,9 +7,9 @@ import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.Services.Instance;
 import dev.grapevine.agent.Registration.CheckSpec;
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.HttpApi;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Version;
@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Consul's HTTP API as far as it needs no consensus: {@code /v1/agent}, {@code /v1/catalog} and {@code /v1/health}. */
-final class ConsulApi implements HttpApi.Part {
+final class ConsulApi implements ApiServer.Part {
     private static final String NO_CONSENSUS =
             " need a consensus, which gossip does not have: use a database or Consul";
 
@@ -55,23 +55,23 @@ final class ConsulApi implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) throws Exception {
+    public @Nullable Response answer(Request request) throws Exception {
         List<String> path = request.path;
         if (path.size() < 2 || !path.getFirst().equals("v1")) return null;
         if (List.of("session", "txn").contains(path.get(1)))
-            throw new Refusal(501, "sessions, locks and transactions" + NO_CONSENSUS);
+            throw new HttpException(501, "sessions, locks and transactions" + NO_CONSENSUS);
         if (path.size() < 3) return null;
         String datacenter = request.query("dc");
         if (datacenter != null && !datacenter.isEmpty() && !datacenter.equals(catalog.datacenter))
-            return Answer.text(500, "No path to datacenter");
+            return Response.text(500, "No path to datacenter");
         return switch (path.get(1)) {
             case "agent" -> agent(request, path.get(2), request.rest(3));
             case "catalog" -> catalog(request, path.get(2), request.rest(3));
             case "health" -> health(request, path.get(2), request.rest(3));
             case "status" ->
                 switch (path.get(2)) {
-                    case "leader" -> Answer.json(node.address().toString());
-                    case "peers" -> Answer.json(List.of(node.address().toString()));
+                    case "leader" -> Response.json(node.address().toString());
+                    case "peers" -> Response.json(List.of(node.address().toString()));
                     default -> null;
                 };
             default -> null;
@@ -80,23 +80,23 @@ final class ConsulApi implements HttpApi.Part {
 
     // ---- /v1/agent: this host ----
 
-    private @Nullable Answer agent(Request request, String what, String rest) throws Exception {
+    private @Nullable Response agent(Request request, String what, String rest) throws Exception {
         return switch (what) {
-            case "self" -> Answer.json(self());
+            case "self" -> Response.json(self());
             case "members" ->
-                Answer.json(node.members().stream().map(ConsulApi::member).toList());
-            case "services" -> Answer.json(filtered(request, byId(local.all(), Service::id, Catalog::service)));
+                Response.json(node.members().stream().map(ConsulApi::member).toList());
+            case "services" -> Response.json(filtered(request, byId(local.all(), Service::id, Catalog::service)));
             case "checks" -> {
                 Map<String, Object> checks = new TreeMap<>();
                 for (Service service : local.all())
                     for (Map<String, Object> check : Catalog.checks(node.name(), service))
                         checks.put(String.valueOf(check.get("CheckID")), check);
-                yield Answer.json(filtered(request, checks));
+                yield Response.json(filtered(request, checks));
             }
             case "join" -> {
                 request.checkNoPage();
                 join(rest);
-                yield Answer.EMPTY;
+                yield Response.EMPTY;
             }
             case "force-leave" -> {
                 request.checkNoPage();
@@ -146,7 +146,7 @@ final class ConsulApi implements HttpApi.Part {
                 "DelegateCur", 4);
     }
 
-    private @Nullable Answer service(Request request, String what, String rest) throws IOException {
+    private @Nullable Response service(Request request, String what, String rest) throws IOException {
         if (List.of("register", "deregister", "maintenance").contains(what)) request.checkWrites();
         switch (what) {
             case "register" -> {
@@ -155,7 +155,7 @@ final class ConsulApi implements HttpApi.Part {
                 local.register(registration, true);
             }
             case "deregister" -> {
-                if (!local.deregister(rest)) throw new Refusal(404, "there is no service '" + rest + "' on this agent");
+                if (!local.deregister(rest)) throw new HttpException(404, "there is no service '" + rest + "' on this agent");
             }
             case "maintenance" -> {
                 String reason = request.query("reason");
@@ -163,14 +163,14 @@ final class ConsulApi implements HttpApi.Part {
             }
             default -> {
                 for (Service each : local.all())
-                    if (each.id().equals(request.rest(3))) return Answer.json(Catalog.service(each));
-                return request.method.equals("GET") ? Answer.text(404, "unknown service ID: " + request.rest(3)) : null;
+                    if (each.id().equals(request.rest(3))) return Response.json(Catalog.service(each));
+                return request.method.equals("GET") ? Response.text(404, "unknown service ID: " + request.rest(3)) : null;
             }
         }
-        return Answer.EMPTY;
+        return Response.EMPTY;
     }
 
-    private @Nullable Answer check(Request request, String what, String rest) throws IOException {
+    private @Nullable Response check(Request request, String what, String rest) throws IOException {
         request.checkWrites();
         String given = request.query("note");
         String note = given == null ? "" : given;
@@ -195,13 +195,13 @@ final class ConsulApi implements HttpApi.Part {
                 return null;
             }
         }
-        return Answer.EMPTY;
+        return Response.EMPTY;
     }
 
     /** Without a token, every program that reaches the port could run others as this agent's user. */
     private void checkScripts(List<CheckSpec> checks) {
         if (!scripts && checks.stream().anyMatch(each -> !each.command().isEmpty()))
-            throw new Refusal(
+            throw new HttpException(
                     403,
                     "this agent runs no scripts of its clients: its owner can allow them with checks.scripts = true"
                             + " and http.token, or name the service in the settings");
@@ -211,52 +211,52 @@ final class ConsulApi implements HttpApi.Part {
             @Nullable String status, @Nullable String output) {}
 
     /** The health of a service of this host as a status code, for load balancers: {@code name/NAME} or {@code id/ID}. */
-    private Answer agentHealth(String by, String value) {
+    private Response agentHealth(String by, String value) {
         List<Service> found = local.all().stream()
                 .filter(each -> value.equals(by.equals("id") ? each.id() : each.name()))
                 .toList();
-        if (found.isEmpty()) return Answer.text(404, "there is no service '" + value + "' on this agent");
+        if (found.isEmpty()) return Response.text(404, "there is no service '" + value + "' on this agent");
         Health worst = found.stream()
                 .map(Service::health)
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
-        Answer answer = Answer.json(found.stream()
+        Response answer = Response.json(found.stream()
                 .map(each -> object(
                         "AggregatedStatus", Catalog.word(each.health()),
                         "Service", Catalog.service(each),
                         "Checks", Catalog.checks(node.name(), each)))
                 .toList());
         int status = worst == Health.PASSING ? 200 : worst == Health.WARNING ? 429 : 503;
-        return new Answer(status, answer.type(), answer.body(), Map.of());
+        return new Response(status, answer.type(), answer.body(), Map.of());
     }
 
     /** Removes a failed member with all its services. Clients ask once for each service, so they may ask again. */
-    private Answer forget(String name) {
-        Member member = catalog.member(name).orElseThrow(() -> new Refusal(404, "there is no member '" + name + "'"));
+    private Response forget(String name) {
+        Member member = catalog.member(name).orElseThrow(() -> new HttpException(404, "there is no member '" + name + "'"));
         if (member.isLive())
-            throw new Refusal(409, name + " is alive: stop it, or remove its services at its own agent");
-        return member.status() == Status.LEFT ? Answer.EMPTY : done(node.forget(name));
+            throw new HttpException(409, name + " is alive: stop it, or remove its services at its own agent");
+        return member.status() == Status.LEFT ? Response.EMPTY : done(node.forget(name));
     }
 
-    private static Answer done(CompletableFuture<Void> command) {
+    private static Response done(CompletableFuture<Void> command) {
         command.orTimeout(10, TimeUnit.SECONDS).join();
-        return Answer.EMPTY;
+        return Response.EMPTY;
     }
 
     /** Refuses a host that does not exist, since the node asks its seeds for ever. */
     private void join(String seed) throws InterruptedException {
         if (Address.parse(seed, 1) == null && !isHost(seed.replaceFirst(":[0-9]*$", "")))
-            throw new Refusal(500, "there is no host for '" + seed + "'");
+            throw new HttpException(500, "there is no host for '" + seed + "'");
         try {
             done(node.join(seed));
         } catch (CompletionException refused) {
-            throw new Refusal(
+            throw new HttpException(
                     400,
                     String.valueOf(Objects.requireNonNullElse(refused.getCause(), refused)
                             .getMessage()));
         }
         if (node.liveMembers() == 1)
-            throw new Refusal(500, "nobody answers at " + seed + " yet; this agent goes on to ask");
+            throw new HttpException(500, "nobody answers at " + seed + " yet; this agent goes on to ask");
     }
 
     private static boolean isHost(String name) throws InterruptedException {
@@ -281,9 +281,9 @@ final class ConsulApi implements HttpApi.Part {
 
     // ---- /v1/catalog and /v1/health: the cluster ----
 
-    private @Nullable Answer catalog(Request request, String what, String rest) throws Exception {
+    private @Nullable Response catalog(Request request, String what, String rest) throws Exception {
         return switch (what) {
-            case "datacenters" -> Answer.json(List.of(catalog.datacenter));
+            case "datacenters" -> Response.json(List.of(catalog.datacenter));
             case "services" -> services(request);
             case "nodes" -> all(request, Catalog.NODES, () -> filtered(request, nodes(request)));
             case "service" -> each(request, rest, found -> found.map(catalog::flat));
@@ -301,7 +301,7 @@ final class ConsulApi implements HttpApi.Part {
         };
     }
 
-    private Answer services(Request request) throws InterruptedException {
+    private Response services(Request request) throws InterruptedException {
         String text = request.query("filter");
         Filter filter = text == null || text.isEmpty() ? null : Filter.parse(text);
         // Any change of an instance can change what a filter selects.
@@ -311,7 +311,7 @@ final class ConsulApi implements HttpApi.Part {
         return all(request, selects ? Catalog.CHECKS : Catalog.SERVICES, () -> catalog.serviceTags(wanted));
     }
 
-    private Answer node(Request request, String name, Function<List<Service>, Object> services)
+    private Response node(Request request, String name, Function<List<Service>, Object> services)
             throws InterruptedException {
         return all(
                 request,
@@ -328,19 +328,19 @@ final class ConsulApi implements HttpApi.Part {
             @Nullable String serviceId,
             @Nullable String checkId) {}
 
-    private Answer deregister(Gone gone) {
+    private Response deregister(Gone gone) {
         String name = gone.node();
-        if (name == null) throw new Refusal(400, "the field Node is missing");
+        if (name == null) throw new HttpException(400, "the field Node is missing");
         if (!Objects.toString(gone.serviceId(), "").isEmpty()
                 || !Objects.toString(gone.checkId(), "").isEmpty())
-            throw new Refusal(
+            throw new HttpException(
                     400,
                     "only the agent " + name
                             + " removes one of its services or checks; name the Node alone to remove a failed host with all of them");
         return forget(name);
     }
 
-    private @Nullable Answer health(Request request, String what, String rest) throws Exception {
+    private @Nullable Response health(Request request, String what, String rest) throws Exception {
         return switch (what) {
             case "service" -> {
                 boolean passing = isPassingOnly(request);
@@ -378,16 +378,16 @@ final class ConsulApi implements HttpApi.Part {
     }
 
     /** Answers with something about all members or services. */
-    private Answer all(Request request, String thing, Supplier<? extends @Nullable Object> value)
+    private Response all(Request request, String thing, Supplier<? extends @Nullable Object> value)
             throws InterruptedException {
         return catalog.held(request, thing, () -> {
             catalog.check(false);
-            return Answer.json(value.get());
+            return Response.json(value.get());
         });
     }
 
     /** Answers with something about each instance of a service. */
-    private Answer each(
+    private Response each(
             Request request, String service, Function<Stream<Instance>, Stream<Map<String, Object>>> description)
             throws InterruptedException {
         return catalog.held(request, service, () -> {
@@ -395,7 +395,7 @@ final class ConsulApi implements HttpApi.Part {
                     request,
                     description.apply(instances(request, service).stream()).toList());
             catalog.check(!found.isEmpty());
-            return Answer.json(found);
+            return Response.json(found);
         });
     }
 
@@ -463,7 +463,7 @@ final class ConsulApi implements HttpApi.Part {
         return switch (passing == null ? "false" : passing) {
             case "", "1", "t", "T", "true", "True", "TRUE" -> true;
             case "0", "f", "F", "false", "False", "FALSE" -> false;
-            default -> throw new Refusal(400, "Invalid value for ?passing");
+            default -> throw new HttpException(400, "Invalid value for ?passing");
         };
     }
 

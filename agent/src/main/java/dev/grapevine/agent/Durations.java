@@ -1,6 +1,6 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.core.GoDuration;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ final class Durations {
         try {
             return Duration.ofNanos(GoDuration.parse(text));
         } catch (IllegalArgumentException malformed) {
-            throw new Refusal(400, "'" + text + "' is no duration like 10s or 1m30s");
+            throw new HttpException(400, "'" + text + "' is no duration like 10s or 1m30s");
         }
     }
 

@@ -4,12 +4,12 @@ import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
-import dev.grapevine.agent.http.Answer;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.EventStream;
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.HttpApi;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What happens in the cluster: members that come, go and fail, services that change, and events that clients fire. */
-final class Events implements HttpApi.Part {
+final class Events implements ApiServer.Part {
     private static final String LIST = "/events";
     private static final int KEPT = 256;
     private static final int MOST_BYTES = 8_192; // of an event, since every agent keeps the last ones
@@ -57,7 +57,7 @@ final class Events implements HttpApi.Part {
     }
 
     private void now(String type, String kind, String subject, String sentence) {
-        stream.publish(type, new Happened(Happened.now(), kind, subject, sentence, List.of()));
+        stream.publish(type, new ClusterEvent(ClusterEvent.now(), kind, subject, sentence, List.of()));
     }
 
     private void changed(MemberChanged change) {
@@ -65,7 +65,7 @@ final class Events implements HttpApi.Part {
         List<String> parts = List.of(why.substring(why.indexOf(": ") + 2).split("; "));
         stream.publish(
                 "member",
-                new Happened(
+                new ClusterEvent(
                         change.evidence().at().toString(),
                         change.kind().name().toLowerCase(Locale.ROOT),
                         change.member().name(),
@@ -102,8 +102,8 @@ final class Events implements HttpApi.Part {
         String payload = event.payload();
         stream.publish(
                 "event",
-                Happened.userEvent(
-                        Happened.now(),
+                ClusterEvent.userEvent(
+                        ClusterEvent.now(),
                         String.valueOf(event.name()),
                         payload == null ? "" : new String(Base64.getDecoder().decode(payload), StandardCharsets.UTF_8),
                         "its ID is " + event.id()));
@@ -111,20 +111,20 @@ final class Events implements HttpApi.Part {
 
     /** Consul's events. */
     @Override
-    public @Nullable Answer answer(Request request) throws Exception {
+    public @Nullable Response answer(Request request) throws Exception {
         if (request.path.size() < 3 || !request.path.get(1).equals("event")) return null;
         switch (request.path.get(2)) {
             case "fire" -> {
                 request.checkWrites();
                 byte[] payload = request.body();
                 if (payload.length + request.rest(3).length() > MOST_BYTES)
-                    throw new Refusal(413, "an event may have " + MOST_BYTES + " bytes: put the rest into a key");
+                    throw new HttpException(413, "an event may have " + MOST_BYTES + " bytes: put the rest into a key");
                 Fired event = new Fired(
                         UUID.randomUUID().toString(),
                         request.rest(3),
                         Base64.getEncoder().encodeToString(payload));
                 topic.publish(Json.write(event)).get(10, TimeUnit.SECONDS);
-                return Answer.json(object(
+                return Response.json(object(
                         "ID", event.id(), "Name", event.name(), "Payload", event.payload(), "Version", 1, "LTime", 0));
             }
             case "list" -> {
@@ -135,7 +135,7 @@ final class Events implements HttpApi.Part {
                         all = new ArrayList<>(fired);
                     }
                     if (name != null && !name.isEmpty()) all.removeIf(each -> !name.equals(each.get("Name")));
-                    return Answer.json(all);
+                    return Response.json(all);
                 });
             }
             default -> {

@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,7 +36,7 @@ final class Filter {
         this.expression = expression;
     }
 
-    /** @throws Refusal if the expression is malformed */
+    /** @throws HttpException if the expression is malformed */
     static Filter parse(String expression) {
         Filter filter = new Filter(expression);
         Matcher found = TOKEN.matcher(expression.strip());
@@ -60,8 +60,8 @@ final class Filter {
         return matcher.test(object);
     }
 
-    private Refusal malformed(String at) {
-        return new Refusal(400, "the filter '" + expression + "' is wrong at '" + at + "'");
+    private HttpException malformed(String at) {
+        return new HttpException(400, "the filter '" + expression + "' is wrong at '" + at + "'");
     }
 
     private boolean take(String word) {

@@ -3,7 +3,7 @@ package dev.grapevine.agent;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.Registration.CheckSpec;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,7 +80,7 @@ final class HealthCheck {
         try {
             return Health.valueOf(text.toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException unknown) {
-            throw new Refusal(400, "'" + text + "' is none of passing, warning and critical");
+            throw new HttpException(400, "'" + text + "' is none of passing, warning and critical");
         }
     }
 

@@ -3,9 +3,9 @@ package dev.grapevine.agent;
 import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.LatestMap;
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.HttpApi;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Consul's keys and values, kept in replicated state: the last writer wins. What needs a consensus, such as
  * check-and-set, is refused.
  */
-final class KeyValues implements HttpApi.Part {
+final class KeyValues implements ApiServer.Part {
     private static final String ALL = "/kv";
-    private static final Answer NOTHING = new Answer(404, "text/plain", new byte[0], Map.of());
+    private static final Response NOTHING = new Response(404, "text/plain", new byte[0], Map.of());
 
     private final Catalog catalog;
     private final LatestMap map;
@@ -45,19 +45,19 @@ final class KeyValues implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) throws Exception {
+    public @Nullable Response answer(Request request) throws Exception {
         if (request.path.size() < 3 || !request.path.get(1).equals("kv")) return null;
         String key = request.rest(2);
         for (String word : new String[] {"cas", "acquire", "release"})
             if (request.has(word))
-                throw new Refusal(501, "'" + word + "' needs a consensus, which gossip does not have");
+                throw new HttpException(501, "'" + word + "' needs a consensus, which gossip does not have");
         return switch (request.method) {
             case "GET" -> read(request, key);
             case "PUT", "POST" -> write(request, key);
             case "DELETE" -> {
                 for (String each : request.has("recurse") ? below(key) : List.of(key))
                     map.remove(each).get(10, TimeUnit.SECONDS);
-                yield Answer.json(true);
+                yield Response.json(true);
             }
             default -> null;
         };
@@ -67,17 +67,17 @@ final class KeyValues implements HttpApi.Part {
         return map.keys().stream().filter(each -> each.startsWith(prefix)).toList();
     }
 
-    private Answer read(Request request, String key) throws InterruptedException {
+    private Response read(Request request, String key) throws InterruptedException {
         boolean many = request.has("recurse") || request.has("keys");
         return catalog.held(request, many ? ALL : thing(key), () -> {
-            Answer answer =
+            Response answer =
                     request.has("keys") ? names(request, key) : values(request, many ? below(key) : List.of(key));
             catalog.check(answer.status() == 200);
             return answer;
         });
     }
 
-    private Answer names(Request request, String prefix) {
+    private Response names(Request request, String prefix) {
         TreeSet<String> names = new TreeSet<>();
         String given = request.query("separator");
         String separator = given == null ? "" : given;
@@ -85,16 +85,16 @@ final class KeyValues implements HttpApi.Part {
             int end = separator.isEmpty() ? -1 : each.indexOf(separator, prefix.length());
             names.add(end < 0 ? each : each.substring(0, end + separator.length()));
         }
-        return names.isEmpty() ? NOTHING : Answer.json(names);
+        return names.isEmpty() ? NOTHING : Response.json(names);
     }
 
-    private Answer values(Request request, List<String> keys) {
+    private Response values(Request request, List<String> keys) {
         List<Map<String, Object>> found =
                 keys.stream().map(this::entry).flatMap(Optional::stream).toList();
         if (found.isEmpty()) return NOTHING;
-        if (!request.has("raw")) return Answer.json(found);
+        if (!request.has("raw")) return Response.json(found);
         byte[] value = map.get(keys.getFirst()).map(KeyValues::value).orElse(new byte[0]);
-        return new Answer(200, "text/plain", value, Map.of());
+        return new Response(200, "text/plain", value, Map.of());
     }
 
     private Optional<Map<String, Object>> entry(String key) {
@@ -121,8 +121,8 @@ final class KeyValues implements HttpApi.Part {
         return Arrays.copyOfRange(stored, Long.BYTES, stored.length);
     }
 
-    private Answer write(Request request, String key) throws Exception {
-        if (key.isEmpty()) throw new Refusal(400, "a value needs a key");
+    private Response write(Request request, String key) throws Exception {
+        if (key.isEmpty()) throw new HttpException(400, "a value needs a key");
         String flags = request.query("flags");
         byte[] body = request.body();
         try {
@@ -131,13 +131,13 @@ final class KeyValues implements HttpApi.Part {
                     .put(body);
             map.put(key, stored.array()).get(10, TimeUnit.SECONDS);
         } catch (NumberFormatException malformed) {
-            throw new Refusal(400, "the flags '" + flags + "' are no number");
+            throw new HttpException(400, "the flags '" + flags + "' are no number");
         } catch (ExecutionException refused) {
-            throw new Refusal(
+            throw new HttpException(
                     400,
                     String.valueOf(Objects.requireNonNullElse(refused.getCause(), refused)
                             .getMessage()));
         }
-        return Answer.json(true);
+        return Response.json(true);
     }
 }

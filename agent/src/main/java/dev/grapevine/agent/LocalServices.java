@@ -7,7 +7,7 @@ import dev.grapevine.Services;
 import dev.grapevine.Update;
 import dev.grapevine.agent.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,11 +158,11 @@ final class LocalServices implements AutoCloseable {
 
     /**
      * @param kept whether to remember it for the next start
-     * @throws Refusal if the service or a check of it is not possible
+     * @throws HttpException if the service or a check of it is not possible
      */
     synchronized void register(Registration registration, boolean kept) {
         if (all.size() >= MOST && !all.containsKey(registration.serviceId()))
-            throw new Refusal(429, "this agent has " + MOST + " services and takes no more");
+            throw new HttpException(429, "this agent has " + MOST + " services and takes no more");
         Local local = checked(registration, kept);
         Local before = all.get(local.service.id());
         if (before != null) {
@@ -176,7 +176,7 @@ final class LocalServices implements AutoCloseable {
         if (kept || before != null && before.kept) store();
     }
 
-    /** @throws Refusal if the service or a check of it is not possible */
+    /** @throws HttpException if the service or a check of it is not possible */
     void check(Registration registration) {
         checked(registration, false);
     }
@@ -190,7 +190,7 @@ final class LocalServices implements AutoCloseable {
     private synchronized void put(Local local) {
         CompletableFuture<Update> announced = publish(local);
         if (announced.isCompletedExceptionally())
-            throw new Refusal(400, String.valueOf(announced.exceptionNow().getMessage()));
+            throw new HttpException(400, String.valueOf(announced.exceptionNow().getMessage()));
         Local before = all.put(local.service.id(), local);
         if (before != null) before.runs.forEach(run -> run.cancel(false));
         for (HealthCheck each : local.checks) schedule(local, each);
@@ -262,7 +262,7 @@ final class LocalServices implements AutoCloseable {
         for (HealthCheck check : local.checks) {
             if (!check.id.equals(checkId)) continue;
             if (!check.isTimeToLive())
-                throw new Refusal(400, "the check '" + checkId + "' has no TTL: this agent runs it itself");
+                throw new HttpException(400, "the check '" + checkId + "' has no TTL: this agent runs it itself");
             check.report(health, note);
         }
         publish(local);
@@ -270,13 +270,13 @@ final class LocalServices implements AutoCloseable {
 
     private Local withCheck(String id) {
         for (Local local : all.values()) for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
-        throw new Refusal(404, "there is no check '" + id + "' on this agent");
+        throw new HttpException(404, "there is no check '" + id + "' on this agent");
     }
 
     /** Makes a service critical, or ends this. */
     synchronized void maintenance(String id, boolean on, String reason) {
         Local local = all.get(id);
-        if (local == null) throw new Refusal(404, "there is no service '" + id + "' on this agent");
+        if (local == null) throw new HttpException(404, "there is no service '" + id + "' on this agent");
         String note = reason.isEmpty() ? "Maintenance mode is enabled for this service" : reason;
         local.maintenance = on ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
         publish(local);
@@ -286,9 +286,9 @@ final class LocalServices implements AutoCloseable {
     /** Adds a check to a service that exists, or replaces the one with the same id. */
     synchronized void addCheck(CheckSpec spec) {
         Local local = spec.serviceId() == null ? null : all.get(spec.serviceId());
-        if (local == null) throw new Refusal(400, "a check needs the ServiceID of a service on this agent");
+        if (local == null) throw new HttpException(400, "a check needs the ServiceID of a service on this agent");
         String id = spec.ownId();
-        if (id == null) throw new Refusal(400, "a check needs a Name");
+        if (id == null) throw new HttpException(400, "a check needs a Name");
         List<CheckSpec> checks = local.registration.allChecks();
         checks.removeIf(each -> id.equals(each.ownId()));
         checks.add(spec);
@@ -300,7 +300,7 @@ final class LocalServices implements AutoCloseable {
         Local local = withCheck(id);
         List<CheckSpec> checks = local.registration.allChecks();
         if (!checks.removeIf(each -> id.equals(each.ownId())))
-            throw new Refusal(400, "the check '" + id + "' belongs to its service: register that without it");
+            throw new HttpException(400, "the check '" + id + "' belongs to its service: register that without it");
         register(local.registration.with(checks), local.kept);
     }
 

@@ -3,8 +3,8 @@ package dev.grapevine.agent;
 import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.HttpApi;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -15,7 +15,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The metrics of this agent: its counters as Consul prints them, or what Micrometer makes of them for Prometheus. */
-final class Metrics implements HttpApi.Part {
+final class Metrics implements ApiServer.Part {
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
     private final Grapevine node;
@@ -26,11 +26,11 @@ final class Metrics implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) {
+    public @Nullable Response answer(Request request) {
         if (!request.path.equals(List.of("v1", "agent", "metrics"))) return null;
         if ("prometheus".equals(request.query("format")))
-            return new Answer(200, TEXT, registry().scrape(TEXT).getBytes(StandardCharsets.UTF_8), Map.of());
-        return Answer.json(object(
+            return new Response(200, TEXT, registry().scrape(TEXT).getBytes(StandardCharsets.UTF_8), Map.of());
+        return Response.json(object(
                 "Gauges",
                 node.counters().entrySet().stream()
                         .map(each -> object("Name", "grapevine." + each.getKey(), "Value", each.getValue()))

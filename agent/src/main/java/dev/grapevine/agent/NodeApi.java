@@ -6,12 +6,12 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.HttpApi;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
-import dev.grapevine.agent.http.View;
+import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What only this library knows: members with their evidence, topics and queries. */
-final class NodeApi implements HttpApi.Part {
+final class NodeApi implements ApiServer.Part {
     private final Catalog catalog;
     private final Grapevine node;
     private final Deliveries deliveries;
@@ -42,14 +42,14 @@ final class NodeApi implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) throws Exception {
+    public @Nullable Response answer(Request request) throws Exception {
         List<String> path = request.path;
         if (path.size() < 2 || !path.getFirst().equals("v1")) return null;
         return switch (path.get(1)) {
-            case "members" -> catalog.held(request, Catalog.NODES, () -> Answer.json(members(request.has("rtt"))));
+            case "members" -> catalog.held(request, Catalog.NODES, () -> Response.json(members(request.has("rtt"))));
             case "state" -> {
                 Duration silent = catalog.cutOff();
-                yield Answer.json(object(
+                yield Response.json(object(
                         "system", "Grapevine",
                         "asked", node.name(),
                         "remarks", List.of(),
@@ -66,9 +66,9 @@ final class NodeApi implements HttpApi.Part {
                 long began = System.nanoTime();
                 Topic.Publication message =
                         node.topic(name(request)).publish(request.body()).get(10, TimeUnit.SECONDS);
-                if (!request.has("delivery")) yield Answer.EMPTY;
+                if (!request.has("delivery")) yield Response.EMPTY;
                 Topic.Delivery delivery = message.awaitDelivered().get(1, TimeUnit.MINUTES);
-                yield Answer.json(object(
+                yield Response.json(object(
                         "have", delivery.have(),
                         "members", delivery.members(),
                         "way", deliveries.of(request.rest(2), message.sequence(), began)));
@@ -77,7 +77,7 @@ final class NodeApi implements HttpApi.Part {
                 if (!request.method.equals("POST")) yield null;
                 Query.Result result =
                         node.query(name(request)).with(request.body()).ask().get(1, TimeUnit.MINUTES);
-                yield Answer.json(object(
+                yield Response.json(object(
                         "asked", result.asked(),
                         "acknowledged", result.acknowledged(),
                         "answers",
@@ -88,10 +88,10 @@ final class NodeApi implements HttpApi.Part {
             case "services" ->
                 catalog.held(request, Catalog.CHECKS, () -> {
                     catalog.check(false);
-                    return Answer.json(
+                    return Response.json(
                             node.services().names().stream().map(this::service).toList());
                 });
-            case "views" -> Answer.json(views());
+            case "views" -> Response.json(views());
             default -> null;
         };
     }
@@ -152,21 +152,21 @@ final class NodeApi implements HttpApi.Part {
     }
 
     /** What the agents believe. */
-    private List<View> views() {
-        return View.merged(Agents.ask(
-                node, VIEW, new byte[0], (answer, at) -> View.of(answer.member(), Json.readTexts(answer.bytes()))));
+    private List<MemberView> views() {
+        return MemberView.merged(Agents.ask(
+                node, VIEW, new byte[0], (answer, at) -> MemberView.of(answer.member(), Json.readTexts(answer.bytes()))));
     }
 
     /** The name of a topic or a query. */
     private static String name(Request request) {
         String name = request.rest(2);
-        if (name.isEmpty()) throw new Refusal(400, "the path lacks a name at its end");
+        if (name.isEmpty()) throw new HttpException(400, "the path lacks a name at its end");
         return name;
     }
 
-    private Answer why(String name) {
-        if (catalog.member(name).isEmpty()) throw new Refusal(404, "there is no member '" + name + "'");
-        return Answer.json(
+    private Response why(String name) {
+        if (catalog.member(name).isEmpty()) throw new HttpException(404, "there is no member '" + name + "'");
+        return Response.json(
                 object("member", name, "evidence", node.describe(name).lines().toList()));
     }
 }

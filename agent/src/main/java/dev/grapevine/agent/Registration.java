@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Service;
 import dev.grapevine.agent.http.Json;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.HttpException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -82,21 +82,21 @@ record Registration(
             return isSet(serviceId) && isSet(name) ? name : null;
         }
 
-        /** @throws Refusal if this agent cannot run the check */
+        /** @throws HttpException if this agent cannot run the check */
         void check(boolean scripts) {
             if (others() != null)
-                throw new Refusal(400, "this agent runs checks by HTTP, TCP, script and TTL, and no others");
+                throw new HttpException(400, "this agent runs checks by HTTP, TCP, script and TTL, and no others");
             int kinds = (isSet(http) ? 1 : 0)
                     + (isSet(tcp) ? 1 : 0)
                     + (isSet(ttl) ? 1 : 0)
                     + (command().isEmpty() ? 0 : 1);
-            if (kinds != 1) throw new Refusal(400, "a check has one of HTTP, TCP, Args and TTL, not " + kinds);
+            if (kinds != 1) throw new HttpException(400, "a check has one of HTTP, TCP, Args and TTL, not " + kinds);
             if (!command().isEmpty() && !scripts)
-                throw new Refusal(
+                throw new HttpException(
                         403, "this agent runs no scripts: its owner can allow them with checks.scripts = true");
             if (!isSet(ttl)) period();
             else if (!Durations.parse(String.valueOf(ttl)).isPositive())
-                throw new Refusal(400, "the TTL '" + ttl + "' is over at once");
+                throw new HttpException(400, "the TTL '" + ttl + "' is over at once");
             limit();
             Durations.parse(deregisterCriticalServiceAfter, Duration.ZERO);
         }
@@ -107,7 +107,7 @@ record Registration(
         }
 
         Duration period() {
-            if (!isSet(interval)) throw new Refusal(400, "a check by HTTP, TCP or script needs an Interval");
+            if (!isSet(interval)) throw new HttpException(400, "a check by HTTP, TCP or script needs an Interval");
             Duration time = Durations.parse(String.valueOf(interval));
             return time.compareTo(SHORTEST) < 0 ? SHORTEST : time;
         }
@@ -124,7 +124,7 @@ record Registration(
     }
 
     String serviceName() {
-        if (!CheckSpec.isSet(name)) throw new Refusal(400, "a service needs a Name");
+        if (!CheckSpec.isSet(name)) throw new HttpException(400, "a service needs a Name");
         return String.valueOf(name);
     }
 
@@ -169,7 +169,7 @@ record Registration(
                     .expiry(expiry())
                     .weight(weights == null || weights.passing() == null ? 1 : weights.passing());
         } catch (IllegalArgumentException wrong) {
-            throw new Refusal(400, String.valueOf(wrong.getMessage()));
+            throw new HttpException(400, String.valueOf(wrong.getMessage()));
         }
     }
 }

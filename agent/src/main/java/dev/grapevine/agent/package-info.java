@@ -1,6 +1,6 @@
 /**
- * {@code grapevine agent}: services and their health for everything on a host, over DNS and over HTTP as Consul's
- * clients speak it.
+ * The daemon behind {@code grapevine agent}: service discovery and health checks for one host, over DNS and Consul's
+ * HTTP API.
  */
 @NullMarked
 package dev.grapevine.agent;

@@ -9,10 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Makes a key for a cluster. */
+/** {@code grapevine keygen}. */
 @Command(
         name = "keygen",
-        description = "Make a key for a cluster: 32 random bytes in Base64. All its nodes need the same.",
+        description = "Generate an encryption key for a cluster: 32 random bytes in Base64.",
         mixinStandardHelpOptions = true,
         footer = "  export GRAPEVINE_KEY=$(grapevine keygen)")
 final class KeygenCommand implements Callable<Integer> {
@@ -27,6 +27,6 @@ final class KeygenCommand implements Callable<Integer> {
                 .commandLine()
                 .getOut()
                 .println(Base64.getEncoder().encodeToString(key));
-        return ExitCode.DONE;
+        return ExitCode.OK;
     }
 }

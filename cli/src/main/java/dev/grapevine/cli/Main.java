@@ -33,15 +33,15 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The {@code grapevine} program. Each command is a picocli {@link Command} in its own package, a
- * {@code Callable<Integer>} that returns an {@link ExitCode}. A command throws {@link ParameterException} for a wrong
- * command line; any other exception means that it failed. The user reads the message of either.
+ * The {@code grapevine} program. Each command is a picocli {@link Command} and a {@code Callable<Integer>} that returns
+ * an {@link ExitCode}. A command throws {@link ParameterException} for a usage error; any other exception means that it
+ * failed. The message of either is shown to the user.
  */
 @Command(
         name = "grapevine",
-        description = "Gossip for the JVM: form clusters, watch them, simulate them.",
+        description = "Gossip for the JVM: run, inspect and simulate clusters.",
         mixinStandardHelpOptions = true,
-        versionProvider = Main.VersionLine.class,
+        versionProvider = Main.VersionProvider.class,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             AgentCommand.class,
@@ -58,18 +58,18 @@ import picocli.CommandLine.ParameterException;
             ReplayCommand.class
         },
         footer = {
-            "  # Real nodes in this process, and a rumor that spreads",
+            "  # Spread a rumor among real nodes in this process",
             "  grapevine demo",
-            "  # The members that a running node knows",
-            "  grapevine members --at 127.0.0.1",
-            "  # The options of a command, with examples",
+            "  # List the members that a running node knows",
+            "  grapevine members --addr 127.0.0.1",
+            "  # Show a command's options and examples",
             "  grapevine agent --help"
         })
 public final class Main {
     private Main() {}
 
-    /** Prints the version, and the Java that runs it, for {@code grapevine --version}. */
-    static final class VersionLine implements IVersionProvider {
+    /** Provides Grapevine's and Java's versions for {@code --version}. */
+    static final class VersionProvider implements IVersionProvider {
         @Override
         public String[] getVersion() {
             return new String[] {
@@ -79,13 +79,9 @@ public final class Main {
         }
     }
 
-    /**
-     * Runs the program and ends the process with its exit code.
-     *
-     * @param args the command line
-     */
+    /** Runs the command line and exits the process with its exit code. */
     public static void main(String[] args) {
-        // serf reads its command line as Go programs do, so picocli only lists it.
+        // serf parses its flags as Go does, so picocli only lists it in the help.
         if (args.length > 0 && args[0].equals(SerfCommand.NAME)) {
             SerfMain.main(List.of(args).subList(1, args.length).toArray(String[]::new));
             return;
@@ -96,11 +92,10 @@ public final class Main {
     }
 
     /**
-     * Runs one command line within this process.
+     * Runs one command line in this process.
      *
-     * @param out  where results go
-     * @param err  where progress and errors go
-     * @param args the command line
+     * @param out receives results
+     * @param err receives progress and errors
      * @return an {@link ExitCode}
      */
     public static int run(PrintWriter out, PrintWriter err, String... args) {
@@ -109,41 +104,41 @@ public final class Main {
 
     /** Returns the whole command tree, with converters and error handlers. */
     static CommandLine program() {
-        ErrorReport errors = new ErrorReport();
+        ErrorHandler errors = new ErrorHandler();
         CommandLine program = new CommandLine(new Main());
-        complete(program);
+        configureHelp(program);
         Map<String, IHelpSectionRenderer> help = new HashMap<>(program.getHelpSectionMap());
         help.put(UsageMessageSpec.SECTION_KEY_FOOTER, Main::footer);
-        // picocli's own yellow cannot be read on a light terminal.
-        ColorScheme plain = new ColorScheme.Builder(Help.Ansi.AUTO)
+        // picocli's default yellow is unreadable on a light terminal.
+        ColorScheme colorScheme = new ColorScheme.Builder(Help.Ansi.AUTO)
                 .commands(Style.bold)
                 .options(Style.bold)
                 .parameters(Style.italic)
                 .optionParams(Style.italic)
                 .build();
         return program.setHelpSectionMap(help)
-                .setColorScheme(plain)
-                .registerConverter(int.class, new Numbers.Whole())
-                .registerConverter(Integer.class, new Numbers.Whole())
-                .registerConverter(double.class, new Numbers.Share())
-                .registerConverter(Duration.class, new Numbers.Time())
+                .setColorScheme(colorScheme)
+                .registerConverter(int.class, new Numbers.IntegerConverter())
+                .registerConverter(Integer.class, new Numbers.IntegerConverter())
+                .registerConverter(double.class, new Numbers.FractionConverter())
+                .registerConverter(Duration.class, new Numbers.DurationConverter())
                 .registerConverter(GossipMode.class, new DemoCommand.ExchangeConverter())
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler(errors)
                 .setExecutionExceptionHandler(errors);
     }
 
-    /** Adds what all commands have in common. */
-    private static void complete(CommandLine command) {
-        command.getCommandSpec().versionProvider(new VersionLine());
+    /** Applies the shared help settings to a command and its subcommands. */
+    private static void configureHelp(CommandLine command) {
+        command.getCommandSpec().versionProvider(new VersionProvider());
         UsageMessageSpec help = command.getCommandSpec().usageMessage();
         if (help.exitCodeList().isEmpty())
-            help.exitCodeList(UsageMessageSpec.keyValuesMap("0:done", "1:it failed", "2:wrong usage"));
+            help.exitCodeList(UsageMessageSpec.keyValuesMap("0:success", "1:failure", "2:usage error"));
         help.abbreviateSynopsis(true).exitCodeListHeading("%nExit codes:%n").footerHeading("%nExamples:%n");
-        command.getSubcommands().values().forEach(Main::complete);
+        command.getSubcommands().values().forEach(Main::configureHelp);
     }
 
-    /** Prints examples without line breaks: picocli would break long ones, which users could then not copy. */
+    /** Renders the examples without wrapping, so that they can be copied. */
     private static String footer(Help help) {
         return Arrays.stream(help.commandSpec().usageMessage().footer())
                 .map(line -> line.equals(ScenarioOptions.LIST) ? ScenarioOptions.list() : line + "\n")

@@ -19,7 +19,7 @@ class MainTest {
 
     @Test
     void theVersionNamesTheBuildAndTheJava() {
-        assertThat(run("--version")).isEqualTo(ExitCode.DONE);
+        assertThat(run("--version")).isEqualTo(ExitCode.OK);
         assertThat(out.toString())
                 .startsWith("grapevine " + Version.current() + " on Java " + Runtime.version())
                 .doesNotContain("${");
@@ -28,20 +28,20 @@ class MainTest {
 
     @Test
     void theHelpShowsExamplesAndExitCodes() {
-        assertThat(run("--help")).isEqualTo(ExitCode.DONE);
+        assertThat(run("--help")).isEqualTo(ExitCode.OK);
         assertThat(out.toString()).contains("Usage: grapevine", "Examples:", "Exit codes:", "wrong usage");
         assertThat(err.toString()).isEmpty();
     }
 
     @Test
     void aWrongOptionPrintsOneLineAndExitsWith2() {
-        assertThat(run("--no-such-option")).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run("--no-such-option")).isEqualTo(ExitCode.USAGE);
         assertOneLineOnErrOnly();
     }
 
     @Test
     void namingNoCommandIsWrongUsage() {
-        assertThat(run()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run()).isEqualTo(ExitCode.USAGE);
         assertOneLineOnErrOnly();
     }
 
@@ -51,11 +51,11 @@ class MainTest {
         "agent --version, 0, on Java",
         "tap --help, 0, Examples:",
         "members --help, 0, 127.0.0.1:7946",
-        "inspect serf --at 127.0.0.1:1 --times 1, 1, nothing listens at 127.0.0.1:1",
-        "inspect serf 127.0.0.1:1 --every 0s, 2, at least 1ms",
+        "inspect serf --addr 127.0.0.1:1 --count 1, 1, nothing listens at 127.0.0.1:1",
+        "inspect serf 127.0.0.1:1 --interval 0s, 2, at least 1ms",
         "inspect serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
         "inspect redis, 2, name one node",
-        "inspect bitcoin 127.0.0.1 --at 127.0.0.2, 2, name one node",
+        "inspect bitcoin 127.0.0.1 --addr 127.0.0.2, 2, name one node",
         "sim trace plan --nodes 10 --until 1500ms, 0, n0",
         "sim hunt swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
         "replay none --until 2s, 2, none does not exist",
@@ -63,7 +63,7 @@ class MainTest {
     })
     void theSameOptionMeansTheSameInEachCommand(String line, int exit, String said) {
         assertThat(run(line.split(" "))).as("%s", err).isEqualTo(exit);
-        assertThat((exit == ExitCode.DONE ? out : err).toString()).contains(said);
+        assertThat((exit == ExitCode.OK ? out : err).toString()).contains(said);
     }
 
     @Test

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The page for a browser, which needs no other host, and the description of the API that it reads. */
-public final class Dashboard implements HttpApi.Part {
+public final class Dashboard implements ApiServer.Part {
     private static final String FOLDER = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
     private static final String PAGE = FOLDER + "index.html";
@@ -31,7 +31,7 @@ public final class Dashboard implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) {
+    public @Nullable Response answer(Request request) {
         String resource = request.method.equals("GET") ? resource(request.rest(0)) : null;
         if (resource == null) return null;
         String type = switch (resource.substring(resource.lastIndexOf('.') + 1)) {
@@ -40,7 +40,7 @@ public final class Dashboard implements HttpApi.Part {
             case "js" -> "text/javascript";
             default -> "application/json";
         };
-        return new Answer(200, type, read(resource).getBytes(StandardCharsets.UTF_8), Map.of());
+        return new Response(200, type, read(resource).getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
     /**
@@ -48,7 +48,7 @@ public final class Dashboard implements HttpApi.Part {
      *
      * @param answers what the page would ask for, by the path below {@code /v1/}
      */
-    public static String saved(Map<String, ?> answers) {
+    public static String standalone(Map<String, ?> answers) {
         String page = Pattern.compile("<link rel=\"stylesheet\" href=\"/(.*)\">|(<script.*) src=\"/(.*)\"></script>")
                 .matcher(read(PAGE))
                 .replaceAll(tag -> Matcher.quoteReplacement(

@@ -17,7 +17,7 @@ public final class EventStream {
     private static final int MOST_WATCHERS = 100;
     private static final int MOST_WAITING = 1_000; // for one watcher that reads slowly
 
-    private record Entry(long id, String type, Happened event) {
+    private record Entry(long id, String type, ClusterEvent event) {
         String text() {
             return "id: " + id + "\nevent: " + type + "\ndata: " + Json.text(event) + "\n\n";
         }
@@ -28,7 +28,7 @@ public final class EventStream {
     private long lastId = System.currentTimeMillis(); // above those before a restart; guarded by this
 
     /** @param type what it happened to: {@code member}, {@code service}, {@code state}, or else {@code event} */
-    public synchronized void publish(String type, Happened event) {
+    public synchronized void publish(String type, ClusterEvent event) {
         Entry entry = new Entry(++lastId, type, event);
         recent.add(entry);
         if (recent.size() > KEPT) recent.remove();
@@ -37,7 +37,7 @@ public final class EventStream {
 
     /** Begins with the last events; for a client that comes again, with those that it has missed. */
     private synchronized ArrayBlockingQueue<Entry> watch(HttpExchange exchange) {
-        if (watchers.size() >= MOST_WATCHERS) throw new Refusal(429, "too many programs watch the events");
+        if (watchers.size() >= MOST_WATCHERS) throw new HttpException(429, "too many programs watch the events");
         String last = exchange.getRequestHeaders().getFirst("Last-Event-ID");
         long known = last != null && last.matches("[0-9]{1,18}") ? Long.parseLong(last) : 0;
         ArrayBlockingQueue<Entry> queue = new ArrayBlockingQueue<>(MOST_WAITING);

@@ -41,7 +41,7 @@ public final class Request {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException malformed) {
-            throw new Refusal(400, "'" + text + "' is not encoded as a part of a URL");
+            throw new HttpException(400, "'" + text + "' is not encoded as a part of a URL");
         }
     }
 
@@ -76,15 +76,15 @@ public final class Request {
         return index < path.size() ? path.get(index) : "";
     }
 
-    /** @throws Refusal for anything but a question */
+    /** @throws HttpException for anything but a question */
     public void checkReads() {
-        if (!method.equals("GET") && !method.equals("HEAD")) throw new Refusal(405, "ask for this with GET");
+        if (!method.equals("GET") && !method.equals("HEAD")) throw new HttpException(405, "ask for this with GET");
     }
 
-    /** @throws Refusal for a GET: pages of other sites can make a browser send one, and some send no word of it */
+    /** @throws HttpException for a GET: pages of other sites can make a browser send one, and some send no word of it */
     public void checkWrites() {
         if (method.equals("GET") || method.equals("HEAD"))
-            throw new Refusal(405, "this changes something: ask with PUT");
+            throw new HttpException(405, "this changes something: ask with PUT");
     }
 
     /** For what some programs ask with GET all the same. @throws Refusal for a browser's GET */
@@ -96,7 +96,7 @@ public final class Request {
     public byte[] body() throws IOException {
         byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
         if (body.length > MAX_BODY_BYTES)
-            throw new Refusal(413, "a body may have " + MAX_BODY_BYTES + " bytes, and this one has more");
+            throw new HttpException(413, "a body may have " + MAX_BODY_BYTES + " bytes, and this one has more");
         return body;
     }
 
@@ -105,7 +105,7 @@ public final class Request {
         try {
             return Json.read(body(), type);
         } catch (IllegalArgumentException malformed) {
-            throw new Refusal(400, "the body cannot be read: " + malformed.getMessage());
+            throw new HttpException(400, "the body cannot be read: " + malformed.getMessage());
         }
     }
 }

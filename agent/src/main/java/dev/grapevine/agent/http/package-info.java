@@ -1,6 +1,6 @@
 /**
- * What the agent and the taps share to show a cluster by HTTP: the port with its rules, the page for a browser, and the
- * documents that this page reads.
+ * The HTTP layer that the agent and the {@code inspect} commands share: the server with its access control, the
+ * dashboard, and the JSON documents that the dashboard reads.
  */
 @NullMarked
 package dev.grapevine.agent.http;

@@ -3,7 +3,7 @@ package dev.grapevine.cli.agent;
 import dev.grapevine.agent.Agent;
 import dev.grapevine.agent.Settings;
 import dev.grapevine.cli.ExitCode;
-import dev.grapevine.cli.output.Keys;
+import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.runtime.Signals;
@@ -45,7 +45,7 @@ public final class AgentCommand implements Callable<Integer> {
     @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: default).")
     private @Nullable String cluster;
 
-    @Option(names = "--key-file", paramLabel = "FILE", description = Keys.HELP)
+    @Option(names = "--key-file", paramLabel = "FILE", description = KeyOptions.HELP)
     private @Nullable Path keyFile;
 
     @Option(
@@ -78,15 +78,15 @@ public final class AgentCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Map<String, Object> overrides = overrides();
         Supplier<Settings> loader = () -> Settings.of(overrides, configFile, System.getenv());
-        Settings settings = output.checked(loader);
+        Settings settings = output.validated(loader);
         if (printConfig) return print(settings);
 
-        Agent agent = output.checked(() -> Agent.start(settings));
+        Agent agent = output.validated(() -> Agent.start(settings));
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         Signals.on("HUP", () -> reload(agent, settings, loader));
         output.print(agent.started(), new Page(agent.started().sentence()));
         agent.awaitTermination();
-        return ExitCode.DONE;
+        return ExitCode.OK;
     }
 
     /** Returns the settings given on the command line, by their name in the configuration file. */
@@ -102,7 +102,7 @@ public final class AgentCommand implements Callable<Integer> {
             overrides.put(
                     "key",
                     Base64.getEncoder()
-                            .encodeToString(new Keys(keyFile).all(output).getFirst()));
+                            .encodeToString(new KeyOptions(keyFile).load(output).getFirst()));
         return overrides;
     }
 
@@ -115,7 +115,7 @@ public final class AgentCommand implements Callable<Integer> {
                         entry.getValue().from()))
                 .toList();
         output.print(sources, new Page("Agent settings").table("Settings", List.of("name", "value", "from"), rows));
-        return ExitCode.DONE;
+        return ExitCode.OK;
     }
 
     private void reload(Agent agent, Settings initial, Supplier<Settings> loader) {
@@ -126,7 +126,7 @@ public final class AgentCommand implements Callable<Integer> {
             output.printLine("configuration reloaded"
                     + (needRestart.isEmpty() ? "" : "; restart the agent to change " + String.join(", ", needRestart)));
         } catch (RuntimeException e) {
-            output.complain("grapevine agent: reload failed, keeping the previous configuration: " + e.getMessage());
+            output.printError("grapevine agent: reload failed, keeping the previous configuration: " + e.getMessage());
         }
     }
 }

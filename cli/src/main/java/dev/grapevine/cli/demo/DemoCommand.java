@@ -38,18 +38,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * {@code grapevine demo}: spreads a rumor among real nodes, some of which crash, and prints what happens. Events come on
- * other threads; what they change is guarded by this object.
+ * {@code grapevine demo}: spreads a rumor among real nodes, optionally crashes some, and prints what happens. Events
+ * arrive on other threads; the state that they update is guarded by this object.
  */
 @Command(
         name = "demo",
         description = "Start real nodes on loopback, let a rumor spread, and show how.",
         mixinStandardHelpOptions = true,
-        subcommands = {StateDemo.class},
         exitCodeList = {
-            "0:every living node received the rumor, every killed one was detected",
-            "1:one was not",
-            "2:wrong usage"
+            "0:every live node received the rumor, every killed one was detected",
+            "1:a delivery or a detection was missed", "2:usage error"
         },
         footer = {
             "  grapevine demo",
@@ -58,28 +56,28 @@ import picocli.CommandLine.TypeConversionException;
             "  grapevine demo --nodes 1000 --json"
         })
 public final class DemoCommand implements Callable<Integer> {
-    private static final int MOST_NODES = 5_000; // two sockets each; a process may have some tens of thousands
+    private static final int MAX_NODES = 5_000; // two sockets each, within the usual limit on file descriptors
 
-    @Option(names = "--nodes", paramLabel = "N", description = "How many nodes, 1 to 5000 (default: 10).")
-    private int count = 10;
+    @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes, 1 to 5000 (default: 10).")
+    private int nodeCount = 10;
 
-    @Option(names = "--fanout", paramLabel = "K", description = "Peers that a node contacts in a period (default: 1).")
+    @Option(names = "--fanout", paramLabel = "K", description = "Peers that a node contacts per interval (default: 1).")
     private int fanout = 1;
 
-    @Option(names = "--exchange", paramLabel = "WAY", description = "push, pull or push-pull (default: push-pull).")
+    @Option(names = "--exchange", paramLabel = "MODE", description = "push, pull or push-pull (default: push-pull).")
     private GossipMode exchange = GossipMode.PUSH_PULL;
 
-    @Option(names = "--interval", paramLabel = "TIME", description = "The period, such as 50ms or 1s (default: 100ms).")
+    @Option(names = "--interval", paramLabel = "TIME", description = "Gossip interval, such as 50ms or 1s (default: 100ms).")
     private Duration interval = Duration.ofMillis(100);
 
     @Option(names = "--message", paramLabel = "TEXT", description = "The rumor (default: ${DEFAULT-VALUE}).")
     private String message = "Secret Code: 1234";
 
-    @Option(names = "--loss", paramLabel = "P", description = "Share of datagrams to drop, such as 20%% (default: 0).")
+    @Option(names = "--loss", paramLabel = "P", description = "Fraction of UDP packets to drop, such as 20%% (default: 0).")
     private double loss;
 
     @Option(names = "--kill", paramLabel = "N", description = "Nodes that crash while the rumor spreads (default: 0).")
-    private int kill;
+    private int killCount;
 
     @Option(names = "--record", paramLabel = "DIR", description = "Record every node there, for 'grapevine replay'.")
     private @Nullable Path directory;
@@ -87,9 +85,9 @@ public final class DemoCommand implements Callable<Integer> {
     @Mixin
     private Output.Seeded output = new Output.Seeded();
 
-    private static final Duration DETECTION = Duration.ofSeconds(90);
+    private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(90);
 
-    private static final class Death {
+    private static final class Crash {
         final long atNanos = System.nanoTime();
         final BitSet seenBy = new BitSet();
 
@@ -103,9 +101,9 @@ public final class DemoCommand implements Callable<Integer> {
     private final List<Grapevine> nodes = new ArrayList<>();
     private final Map<String, Integer> byName = new HashMap<>();
     private final Map<Integer, Delivery> deliveries = new HashMap<>();
-    private final Map<Integer, Death> deaths = new TreeMap<>();
+    private final Map<Integer, Crash> crashes = new TreeMap<>();
     private @Nullable Progress progress;
-    private long beganNanos;
+    private long startNanos;
 
     /** Records a node if the user asked for it. */
     private Builder recorded(Builder node) {
@@ -115,72 +113,72 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        output.within("--nodes", count, 1, MOST_NODES);
-        output.within("--fanout", fanout, 1, 32);
-        output.within("--loss", loss, 0, 0.9);
-        output.within("--kill", kill, 0, count - 1);
+        output.checkRange("--nodes", nodeCount, 1, MAX_NODES);
+        output.checkRange("--fanout", fanout, 1, 32);
+        output.checkRange("--loss", loss, 0, 0.9);
+        output.checkRange("--kill", killCount, 0, nodeCount - 1);
         if (interval.isZero() || interval.compareTo(Duration.ofMinutes(1)) > 0)
-            throw output.wrong("--interval must be within 1ms to 1m, not " + interval.toMillis() + "ms");
-        if (message.isEmpty()) throw output.wrong("--message must not be empty");
+            throw output.usageError("--interval must be within 1ms to 1m, not " + interval.toMillis() + "ms");
+        if (message.isEmpty()) throw output.usageError("--message must not be empty");
         output.checkDirectory("--record", directory);
         long seed = output.seed();
         DemoResult result;
-        try (Cluster cluster = new Cluster(count, seed)) {
+        try (LoopbackCluster cluster = new LoopbackCluster(nodeCount, seed)) {
             result = run(cluster);
-            // A recording is complete only when its node has been closed.
+            // A recording is complete only after its node has stopped.
             if (directory != null) for (Grapevine node : nodes) node.kill();
         }
-        return output.show(result, result.page(seed), result.good());
+        return output.show(result, result.page(seed), result.succeeded());
     }
 
-    private String exchangeWord() {
+    private String modeName() {
         return exchange.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**
-     * Runs the whole demonstration.
+     * Runs the demo.
      *
-     * @throws IllegalStateException if the nodes did not find each other in time
+     * @throws IllegalStateException if membership does not converge in time
      */
-    private DemoResult run(Cluster cluster) throws IOException, InterruptedException {
+    private DemoResult run(LoopbackCluster cluster) throws IOException, InterruptedException {
         double joinMillis = join(cluster);
-        printLine(count == 1 ? "1 node is up" : count + " nodes know each other");
-        printLine(Output.strong("Node 0 starts the gossip..."));
+        printLine(nodeCount == 1 ? "1 node is up" : nodeCount + " nodes know each other");
+        printLine(Output.bold("Node 0 starts the gossip..."));
         long datagrams = sum("datagrams_out");
         long bytes = sum("datagram_bytes_out") + sum("stream_bytes_out");
         long payloads = sum("rumor_payloads_in");
-        try (Progress shown = output.progress("informed", count)) {
+        try (Progress bar = output.progress("informed", nodeCount)) {
             synchronized (this) {
-                progress = shown;
-                beganNanos = System.nanoTime();
+                progress = bar;
+                startNanos = System.nanoTime();
             }
             nodes.get(0).gossip(message).join();
             kill(cluster);
-            await(() -> informed() == count - kill, patience());
+            await(() -> informed() == nodeCount - killCount, spreadTimeout());
             synchronized (this) {
                 progress = null;
             }
         }
-        if (informed() == count - kill)
-            printLine(Output.good(
-                    kill == 0 ? "All nodes received the gossip!" : "All living nodes received the gossip!"));
+        if (informed() == nodeCount - killCount)
+            printLine(Output.green(
+                    killCount == 0 ? "All nodes received the gossip!" : "All live nodes received the gossip!"));
         datagrams = sum("datagrams_out") - datagrams;
         bytes = sum("datagram_bytes_out") + sum("stream_bytes_out") - bytes;
         payloads = sum("rumor_payloads_in") - payloads;
-        await(() -> detected() == kill, DETECTION);
+        await(() -> detected() == killCount, DETECTION_TIMEOUT);
         return result(joinMillis, datagrams, bytes, payloads);
     }
 
-    /** Starts the nodes, and waits until they know each other. */
-    private double join(Cluster cluster) throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        try (Progress joining = output.progress("joining", count)) {
-            for (int i = 0; i < count; i++) start(i, cluster);
-            // Each node must learn of each other node, so the work grows with the square of their number.
-            Duration patience = Duration.ofMinutes(2).plusSeconds((long) count * count / 2_000);
+    /** Starts the nodes and waits until each knows all others. Returns the elapsed milliseconds. */
+    private double join(LoopbackCluster cluster) throws IOException, InterruptedException {
+        long joinStartNanos = System.nanoTime();
+        try (Progress joining = output.progress("joining", nodeCount)) {
+            for (int i = 0; i < nodeCount; i++) start(i, cluster);
+            // Every node must learn of every other, so the work is quadratic.
+            Duration timeout = Duration.ofMinutes(2).plusSeconds((long) nodeCount * nodeCount / 2_000);
             for (Grapevine node : nodes) {
-                long left = Math.max(0, patience.toNanos() - (System.nanoTime() - began));
-                node.awaitMembers(nodes.size(), Duration.ofNanos(left));
+                long remainingNanos = Math.max(0, timeout.toNanos() - (System.nanoTime() - joinStartNanos));
+                node.awaitMembers(nodes.size(), Duration.ofNanos(remainingNanos));
                 joining.step();
             }
         }
@@ -188,48 +186,48 @@ public final class DemoCommand implements Callable<Integer> {
             int node = i;
             nodes.get(i).listen(event -> onEvent(node, event, cluster));
         }
-        return millisSince(began);
+        return millisSince(joinStartNanos);
     }
 
-    private void start(int number, Cluster cluster) throws IOException {
-        Builder builder = cluster.next()
-                .profile(count <= 200 ? Profile.LOCAL : Profile.LAN)
+    private void start(int index, LoopbackCluster cluster) throws IOException {
+        Builder builder = cluster.nextBuilder()
+                .profile(nodeCount <= 200 ? Profile.LOCAL : Profile.LAN)
                 .exchange(exchange)
                 .fanout(fanout)
                 .interval(interval);
         Grapevine node =
-                cluster.world(loss).withSettings(DemoCommand::exchangeAlways).start(recorded(builder)::start);
+                cluster.environment(loss).withSettings(DemoCommand::gossipWhenIdle).start(recorded(builder)::start);
         cluster.started(node.address());
         nodes.add(node);
-        byName.put(node.name(), number);
+        byName.put(node.name(), index);
     }
 
-    /** As in the textbook, nodes exchange in every period, even when nothing is new. */
-    private static NodeSettings exchangeAlways(NodeSettings settings) {
+    /** Gossips in every period, even without updates, as the textbook algorithm does. */
+    private static NodeSettings gossipWhenIdle(NodeSettings settings) {
         RumorSettings rumors = settings.rumors();
         return settings.withRumors(new RumorSettings(rumors.intervalNanos(), rumors.fanout(), rumors.mode(), true));
     }
 
-    private synchronized void onEvent(int node, Event event, Cluster cluster) {
+    private synchronized void onEvent(int node, Event event, LoopbackCluster cluster) {
         if (event instanceof Rumor rumor && !deliveries.containsKey(node)) {
-            Integer from = rumor.hops() == 0 ? null : cluster.at(rumor.from());
-            double millis = (nodes.get(node).startNanos() + rumor.atNanos() - beganNanos) / 1e6;
+            Integer from = rumor.hops() == 0 ? null : cluster.indexOf(rumor.from());
+            double millis = (nodes.get(node).startNanos() + rumor.atNanos() - startNanos) / 1e6;
             deliveries.put(node, new Delivery(node, from, Numbers.round(millis), rumor.hops()));
-            if (progress != null) progress.at(deliveries.size());
+            if (progress != null) progress.stepTo(deliveries.size());
             if (rumor.hops() > 0)
                 printLine("Node " + node + " received gossip: " + message + "  "
                         + Output.faint("(from " + (from == null ? "a stopped node" : "node " + from) + ", "
                                 + Numbers.millis(millis) + ", hop " + rumor.hops() + ")"));
         } else if (event instanceof MemberChanged change && change.kind() == Kind.FAILED) {
             Integer failed = byName.get(change.member().name());
-            Death death = failed == null ? null : deaths.get(failed);
-            if (death == null || deaths.containsKey(node)) return;
-            death.seenBy.set(node);
-            if (death.detectedMillis == null) {
-                death.detectedMillis = Numbers.round(millisSince(death.atNanos));
-                death.evidence = "by node-" + node + " " + change.evidence().describe();
+            Crash crash = failed == null ? null : crashes.get(failed);
+            if (crash == null || crashes.containsKey(node)) return;
+            crash.seenBy.set(node);
+            if (crash.detectedMillis == null) {
+                crash.detectedMillis = Numbers.round(millisSince(crash.atNanos));
+                crash.evidence = "by node-" + node + " " + change.evidence().describe();
                 printLine("Node " + node + " detected the crash of node " + failed + " after "
-                        + Numbers.millis(death.detectedMillis));
+                        + Numbers.millis(crash.detectedMillis));
             }
         }
         notifyAll();
@@ -239,72 +237,72 @@ public final class DemoCommand implements Callable<Integer> {
         if (!output.isJson()) output.printLine(line);
     }
 
-    /** Kills nodes at once while the rumor spreads, since that may take only a few milliseconds. */
-    private void kill(Cluster cluster) {
+    /** Kills the victims immediately, since the rumor may take only milliseconds to spread. */
+    private void kill(LoopbackCluster cluster) {
         List<Integer> order = new ArrayList<>();
         for (int i = 1; i < nodes.size(); i++) order.add(i);
         Collections.shuffle(order, cluster.random);
-        for (int victim : order.subList(0, kill)) {
+        for (int victim : order.subList(0, killCount)) {
             synchronized (this) {
-                deaths.put(victim, new Death());
+                crashes.put(victim, new Crash());
             }
             nodes.get(victim).kill();
-            printLine(Output.bad("Node " + victim + " crashes"));
+            printLine(Output.red("Node " + victim + " crashes"));
         }
     }
 
-    private synchronized void await(BooleanSupplier done, Duration most) throws InterruptedException {
-        long until = System.nanoTime() + most.toNanos();
-        // If the time runs out, the result says what is missing.
-        for (long left; !done.getAsBoolean() && (left = until - System.nanoTime()) > 0; )
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+    private synchronized void await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        // On timeout, the result reports what is missing.
+        for (long remainingNanos; !condition.getAsBoolean() && (remainingNanos = deadline - System.nanoTime()) > 0; )
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
     }
 
-    /** How many living nodes have the rumor. */
+    /** Returns the number of live nodes that have the rumor. */
     private synchronized int informed() {
         return (int) deliveries.keySet().stream()
-                .filter(node -> !deaths.containsKey(node))
+                .filter(node -> !crashes.containsKey(node))
                 .count();
     }
 
-    /** How many dead nodes every living node reported as failed. */
+    /** Returns the number of killed nodes that every live node has declared failed. */
     private synchronized int detected() {
-        int living = nodes.size() - deaths.size();
-        return (int) deaths.values().stream()
-                .filter(death -> death.seenBy.cardinality() == living)
+        int live = nodes.size() - crashes.size();
+        return (int) crashes.values().stream()
+                .filter(crash -> crash.seenBy.cardinality() == live)
                 .count();
     }
 
-    private Duration patience() {
+    private Duration spreadTimeout() {
         long periods = 60 + (long) (60 / (1 - loss));
-        // On a busy machine a hundred nodes cannot keep their periods.
-        return interval.multipliedBy(periods).plusSeconds(30 + count / 5);
+        // On a busy machine, a hundred nodes fall behind their gossip interval.
+        return interval.multipliedBy(periods).plusSeconds(30 + nodeCount / 5);
     }
 
     private synchronized DemoResult result(double joinMillis, long datagrams, long bytes, long payloads) {
-        List<Delivery> all = deliveries.values().stream()
+        List<Delivery> sorted = deliveries.values().stream()
                 .sorted(Comparator.comparingDouble(Delivery::millis))
                 .toList();
-        Double spread = informed() < nodes.size() - deaths.size()
+        Double spread = informed() < nodes.size() - crashes.size()
                 ? null
-                : (Double) all.stream()
-                        .filter(each -> !deaths.containsKey(each.node()))
+                : (Double) sorted.stream()
+                        .filter(delivery -> !crashes.containsKey(delivery.node()))
                         .mapToDouble(Delivery::millis)
                         .max()
                         .orElse(0);
-        long relayed = all.stream().filter(each -> each.hop() > 0).count();
+        long relayed = sorted.stream().filter(delivery -> delivery.hop() > 0).count();
         List<DemoResult.Failure> failures = new ArrayList<>();
-        deaths.forEach(
-                (node, death) -> failures.add(new DemoResult.Failure(node, death.detectedMillis, death.evidence)));
+        crashes.forEach(
+                (node, crash) -> failures.add(new DemoResult.Failure(node, crash.detectedMillis, crash.evidence)));
         Double expected = expectedPeriods();
         return new DemoResult(
                 nodes.size(),
                 informed(),
-                exchangeWord(),
+                modeName(),
                 fanout,
                 interval.toNanos() / 1e6,
                 loss,
-                deaths.size(),
+                crashes.size(),
                 detected(),
                 Numbers.round(joinMillis),
                 spread,
@@ -313,21 +311,21 @@ public final class DemoCommand implements Callable<Integer> {
                 datagrams,
                 bytes,
                 relayed == 0 ? null : Numbers.round((double) payloads / relayed),
-                all,
+                sorted,
                 failures);
     }
 
-    /** The periods that a rumor needs in theory; null if the loss is so high that the model takes too long. */
+    /** Returns the number of periods that the epidemic model predicts, or null if loss is too high to estimate it. */
     private @Nullable Double expectedPeriods() {
-        if (count == 1) return 0.0;
-        double push = Math.pow(1 - loss, 3); // an offer, a request and the payload
-        double pull = Math.pow(1 - loss, 4); // a digest before these three
+        if (nodeCount == 1) return 0.0;
+        double push = Math.pow(1 - loss, 3); // three packets: offer, request and payload
+        double pull = Math.pow(1 - loss, 4); // plus the digest before them
         if (Math.min(push, pull) < 0.01) return null;
-        int runs = Math.max(20, Math.min(1_000, 200_000 / count));
-        var way = dev.grapevine.sim.epidemic.Exchange.of(exchangeWord());
-        int peers = Math.min(fanout, count - 1);
-        // Always one seed, so that the same question has the same answer.
-        return PeriodOracle.estimate(count, way, peers, Contacts.AT_ONCE, push, pull, runs, 1)
+        int runs = Math.max(20, Math.min(1_000, 200_000 / nodeCount));
+        var mode = dev.grapevine.sim.epidemic.Exchange.of(modeName());
+        int peers = Math.min(fanout, nodeCount - 1);
+        // A fixed seed keeps the estimate reproducible.
+        return PeriodOracle.estimate(nodeCount, mode, peers, Contacts.AT_ONCE, push, pull, runs, 1)
                 .mean();
     }
 
@@ -341,7 +339,7 @@ public final class DemoCommand implements Callable<Integer> {
         return (System.nanoTime() - nanos) / 1e6;
     }
 
-    /** Reads {@code push-pull} and the other ways. */
+    /** Parses {@code push}, {@code pull} and {@code push-pull}. */
     public static final class ExchangeConverter implements ITypeConverter<GossipMode> {
         @Override
         public GossipMode convert(String text) {

@@ -7,19 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of the demonstration. The components are the keys of the document that {@code --json} prints, in that
- * order.
+ * The result of the demo. The components are the keys of the {@code --json} output, in order.
  *
- * @param informed living nodes that have the rumor
+ * @param informed live nodes that have the rumor
  * @param killed nodes that were killed
- * @param detected killed nodes that every living node reported as failed
- * @param joinMillis from the start of the first node until every node knew all others
- * @param spreadMillis from the rumor's start until the last living node had it; null if some never had
- * @param periods the same, in periods
- * @param expectedPeriods the periods in theory; null if theory has no figure
- * @param datagrams sent by all nodes while the rumor spread
- * @param bytes sent by all nodes in that time: payloads of datagrams and streams
- * @param payloadsPerDelivery payloads that arrived, for each delivery; null without deliveries
+ * @param detected killed nodes that every live node declared failed
+ * @param joinMillis from the start of the first node until membership converged
+ * @param spreadMillis until the last live node had the rumor; null if one never received it
+ * @param periods the same, in gossip intervals
+ * @param expectedPeriods the model's prediction; null if it has none
+ * @param udpPackets UDP packets sent by all nodes while the rumor spread
+ * @param bytes UDP and TCP payload bytes sent by all nodes in that time
+ * @param payloadsPerDelivery payloads received per delivery; null without deliveries
  */
 record DemoResult(
         int nodes,
@@ -34,46 +33,48 @@ record DemoResult(
         @Nullable Double spreadMillis,
         @Nullable Double periods,
         @Nullable Double expectedPeriods,
-        long datagrams,
+        long udpPackets,
         long bytes,
         @Nullable Double payloadsPerDelivery,
         List<Delivery> deliveries,
         List<Failure> failures) {
     /**
-     * @param detectedMillis from the kill until the first living node reported the failure; null if none did
-     * @param evidence the reasons of that node; null if none reported it
+     * The detection of one crash.
+     *
+     * @param detectedMillis from the kill until the first failure declaration; null if there was none
+     * @param evidence the evidence of that declaration; null if there was none
      */
     record Failure(
             int node,
             @Nullable Double detectedMillis,
             @Nullable String evidence) {}
 
-    boolean good() {
+    boolean succeeded() {
         return informed == nodes - killed && detected == killed;
     }
 
     Page page(long seed) {
         Page page = new Page("\nA rumor among " + nodes + " nodes, seed " + seed);
-        page.figures(this, "exchange", "fanout", "killed", "detected");
-        page.text("Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.text(expectedPeriods)
+        page.summary(this, "exchange", "fanout", "killed", "detected");
+        page.text("Periods of " + Numbers.millis(intervalMillis) + "; theory expects " + Numbers.format(expectedPeriods)
                 + " of them: " + exchange + ", fan-out " + fanout + ", periodic ticks at random phases.");
         page.records("Detected crashes", failures);
-        page.plain(Output.strong("Who told whom"));
-        page.paths(
+        page.plain(Output.bold("Propagation tree"));
+        page.propagationTree(
                 deliveries.stream()
-                        .map(each -> new Page.Step(
-                                "node " + each.node(),
-                                each.from() == null ? null : "node " + each.from(),
-                                each.hop(),
-                                Numbers.millis(each.millis())))
+                        .map(delivery -> new Page.Step(
+                                "node " + delivery.node(),
+                                delivery.from() == null ? null : "node " + delivery.from(),
+                                delivery.hop(),
+                                Numbers.millis(delivery.millis())))
                         .toList(),
                 Integer.MAX_VALUE);
         Delivery.draw(page, "How the rumor spread from node 0.", nodes, deliveries);
-        int living = nodes - killed;
-        if (informed < living)
-            page.verdict(false, living - informed + " of " + living + " living nodes did not receive the rumor");
+        int live = nodes - killed;
+        if (informed < live)
+            page.outcome(false, live - informed + " of " + live + " live nodes did not receive the rumor");
         if (detected < killed)
-            page.verdict(false, killed - detected + " of " + killed + " crashes were not detected by all living nodes");
+            page.outcome(false, killed - detected + " of " + killed + " crashes were not detected by all live nodes");
         return page;
     }
 }

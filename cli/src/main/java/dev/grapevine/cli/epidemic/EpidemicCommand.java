@@ -1,6 +1,6 @@
 package dev.grapevine.cli.epidemic;
 
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.sim.epidemic.Experiment;
@@ -31,8 +31,8 @@ public final class EpidemicCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         long seed = output.seed(1);
-        Experiment experiment = output.checked(() -> options.experiment(seed));
-        try (Interruption interruption = new Interruption()) {
+        Experiment experiment = output.validated(() -> options.experiment(seed));
+        try (InterruptHandler interruption = new InterruptHandler()) {
             boolean whole;
             try (Progress progress = output.progress("runs", experiment.runs())) {
                 int live = experiment.epidemic().live();

@@ -150,7 +150,7 @@ final class EpidemicOptions {
     private static int number(String name, String text, int most) {
         int number;
         try {
-            number = new Numbers.Whole().convert(text);
+            number = new Numbers.IntegerConverter().convert(text);
         } catch (TypeConversionException wrong) {
             throw new IllegalArgumentException(name + ": " + wrong.getMessage());
         }

@@ -26,7 +26,7 @@ final class EpidemicPage {
     static Page of(EpidemicResult result) {
         Summary summary = result.summary();
         Page page = new Page(result.title());
-        if (!result.whole()) page.verdict(false, "Stopped early: the figures are those of the finished runs.");
+        if (!result.whole()) page.outcome(false, "Stopped early: the figures are those of the finished runs.");
         if (summary.runs() == 0) return page.text("No run was finished.");
         Map<String, Object> figures = new LinkedHashMap<>();
         figures.put(
@@ -34,7 +34,7 @@ final class EpidemicPage {
         figures.put("million contacts a second", result.contactsPerSecond() / 1e6);
         figures.put("seconds", summary.wallSeconds());
         figures.put("hash of the runs", String.format(Locale.ROOT, "%016x", summary.hash()));
-        page.figures(figures);
+        page.summary(figures);
         page.table("Figures beside theory", List.of("", "mean", "sd of one run", "theory", "section"), rows(result));
         page.text("Sections are those of docs/simulation/theory.md.").plain("");
         curve(page, result);
@@ -46,14 +46,14 @@ final class EpidemicPage {
                 BINS,
                 Double.MAX_VALUE);
         tree(page, result);
-        return page.again(result.options().again(result.seed()));
+        return page.reproduceWith(result.options().again(result.seed()));
     }
 
     private static String quantiles(Summary summary, double... shares) {
         return String.join(
                 " / ",
                 Arrays.stream(shares)
-                        .mapToObj(share -> Numbers.text(summary.quantile(share)))
+                        .mapToObj(share -> Numbers.format(summary.quantile(share)))
                         .toList());
     }
 
@@ -71,11 +71,11 @@ final class EpidemicPage {
         for (Theory.Reference reference :
                 Theory.about(result.epidemic(), result.experiment().spread())) {
             if (reference.measure() != measure) continue;
-            value = Numbers.text(reference.value());
+            value = Numbers.format(reference.value());
             section = "§" + reference.section() + (reference.runs() == 0 ? ", exact" : "");
         }
         return List.of(
-                words(measure, result.unit()), Numbers.text(figure.mean()), Numbers.text(figure.sd()), value, section);
+                words(measure, result.unit()), Numbers.format(figure.mean()), Numbers.format(figure.sd()), value, section);
     }
 
     private static String words(Measure measure, String unit) {
@@ -109,8 +109,8 @@ final class EpidemicPage {
                     "%7d  %-" + BAR + "s  %8s  %s",
                     i,
                     "█".repeat((int) Math.round(ours[i] / 100 * BAR)),
-                    Numbers.text(ours[i]),
-                    theory.length == 0 ? "" : Numbers.text(theory[i])));
+                    Numbers.format(ours[i]),
+                    theory.length == 0 ? "" : Numbers.format(theory[i])));
         }
         List<Page.Line> lines = new ArrayList<>();
         lines.add(new Page.Line(
@@ -142,6 +142,6 @@ final class EpidemicPage {
                 + (nodes < result.epidemic().nodes() ? " among " + nodes + " nodes" : "")
                 + ". Each ring is one hop further from the source; nodes reached in this moment are orange.";
         String unit = result.epidemic().clock() == Clock.SYNCHRONOUS ? "rounds" : "periods";
-        page.spread("Spread", note, unit, nodes, tree.node(), tree.parent(), tree.at());
+        page.propagationChart("Spread", note, unit, nodes, tree.node(), tree.parent(), tree.at());
     }
 }

@@ -64,16 +64,16 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
             case Spread.Retransmit(int multiplier) -> "memberlist's rule, multiplier " + multiplier;
             case Spread.Flooding(int degree) -> "flooding, random regular graph of degree " + degree;
         };
-        return Numbers.text(epidemic().nodes()) + (epidemic().nodes() == 1 ? " node" : " nodes")
+        return Numbers.format(epidemic().nodes()) + (epidemic().nodes() == 1 ? " node" : " nodes")
                 + (epidemic().live() == epidemic().nodes()
                         ? ""
-                        : " (" + Numbers.text(epidemic().live()) + " of them live)")
+                        : " (" + Numbers.format(epidemic().live()) + " of them live)")
                 + ", " + rule
                 + (experiment.spread() instanceof Spread.Flooding
                         ? ""
                         : ", fanout " + epidemic().fanout())
                 + ", " + epidemic().clock().word() + " clock"
-                + (options.loss == 0 ? "" : ", " + Numbers.text(100 * options.loss) + " % loss")
+                + (options.loss == 0 ? "" : ", " + Numbers.format(100 * options.loss) + " % loss")
                 + "; " + summary.runs() + " of " + experiment.runs() + (experiment.runs() == 1 ? " run" : " runs")
                 + ", seed " + seed;
     }

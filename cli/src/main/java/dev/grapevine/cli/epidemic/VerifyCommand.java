@@ -2,7 +2,7 @@ package dev.grapevine.cli.epidemic;
 
 import dev.grapevine.cli.epidemic.DetectionTables.Lifeguard;
 import dev.grapevine.cli.epidemic.DetectionTables.Swim;
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
@@ -119,13 +119,13 @@ public final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
-        if (threads < 1 || threads > 1024) throw output.wrong("--threads must be within 1 to 1024, not " + threads);
+        if (threads < 1 || threads > 1024) throw output.usageError("--threads must be within 1 to 1024, not " + threads);
         if (only != null && !PARTS.contains(only))
-            throw output.wrong("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
+            throw output.usageError("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
         if (cells < 1 || cells > LifeguardSweep.CELLS || runs < 1 || runs > 100)
-            throw output.wrong("--cells must be within 1 to " + LifeguardSweep.CELLS + " and --runs within 1 to 100");
+            throw output.usageError("--cells must be within 1 to " + LifeguardSweep.CELLS + " and --runs within 1 to 100");
         long seed = output.seed(1);
-        try (Interruption interruption = new Interruption()) {
+        try (InterruptHandler interruption = new InterruptHandler()) {
             List<Line> epidemics = does("epidemics") ? epidemics(seed, interruption) : List.of();
             List<Swim> swim = does("swim") ? swim(seed, interruption) : List.of();
             boolean sweeps = "lifeguard".equals(only) || only == null && !quick;
@@ -137,7 +137,7 @@ public final class VerifyCommand implements Callable<Integer> {
                     .flatMap(each -> each)
                     .toList();
             long missed = passed.stream().filter(good -> !good).count();
-            boolean whole = !interruption.asked().get();
+            boolean whole = !interruption.cancelled().get();
             Result result = new Result(passed.size(), missed, seed, whole, epidemics, swim, lifeguard);
             return output.show(result, page(result), whole && missed == 0);
         }
@@ -147,24 +147,24 @@ public final class VerifyCommand implements Callable<Integer> {
         return only == null || only.equals(part);
     }
 
-    private List<Line> epidemics(long seed, Interruption interruption) throws InterruptedException {
+    private List<Line> epidemics(long seed, InterruptHandler interruption) throws InterruptedException {
         List<Check> checks = Collections.synchronizedList(new ArrayList<>());
         Verification.Extent extent = quick ? Verification.Extent.QUICK : Verification.Extent.FULL;
         try (Progress progress =
                 output.progress("epidemics", Theory.references().size())) {
             interruption.run(() -> Verification.run(extent, seed, threads, (check, done, total) -> {
                 checks.add(check);
-                progress.at((long) Theory.references().size() * done / total);
+                progress.stepTo((long) Theory.references().size() * done / total);
             }));
         }
         return List.copyOf(checks).stream().map(Line::of).toList();
     }
 
-    private List<Swim> swim(long seed, Interruption interruption) {
+    private List<Swim> swim(long seed, InterruptHandler interruption) {
         List<Swim> lines = new ArrayList<>();
         try (Progress progress = output.progress("swim", quick ? 1 : 3)) {
             for (int[] size : DetectionTables.swimSizes(quick)) {
-                SwimStudy.run(size[0], size[1], seed, interruption.asked()::get)
+                SwimStudy.run(size[0], size[1], seed, interruption.cancelled()::get)
                         .forEach(figure -> lines.add(Swim.of(figure)));
                 progress.step();
             }
@@ -172,13 +172,13 @@ public final class VerifyCommand implements Callable<Integer> {
         return lines;
     }
 
-    private List<Lifeguard> lifeguard(long seed, Interruption interruption) {
+    private List<Lifeguard> lifeguard(long seed, InterruptHandler interruption) {
         List<LifeguardSweep.Row> rows = new ArrayList<>(LifeguardSweep.published());
         for (LifeguardSweep.Variant variant : LifeguardSweep.Variant.values()) {
-            if (interruption.asked().get()) break;
+            if (interruption.cancelled().get()) break;
             try (Progress progress = output.progress("lifeguard", (long) cells * runs)) {
                 rows.add(LifeguardSweep.run(
-                        variant, cells, runs, seed, threads, progress::at, interruption.asked()::get));
+                        variant, cells, runs, seed, threads, progress::stepTo, interruption.cancelled()::get));
             }
         }
         return rows.stream().filter(row -> row.runs() > 0).map(Lifeguard::of).toList();
@@ -204,7 +204,7 @@ public final class VerifyCommand implements Callable<Integer> {
                 .distinct()
                 .forEach(page::text);
         return page.text("Sections are those of docs/simulation/theory.md.")
-                .verdict(
+                .outcome(
                         result.whole() && result.failed() == 0,
                         result.checks() - result.failed() + " of " + result.checks() + " figures within "
                                 + Math.round(Verification.LIMIT) + " standard errors"

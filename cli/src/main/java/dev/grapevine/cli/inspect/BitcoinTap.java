@@ -1,6 +1,6 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.Happened;
+import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
@@ -10,7 +10,7 @@ import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.PeerAddress;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Listens to nodes of a Bitcoin network. It relays and requests nothing but addresses. Either it stays with a few nodes and
  * compares when they announce the same news, or it visits every node that others name, once.
  */
-final class BitcoinTap implements Looks.Look, AutoCloseable {
+final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
     private static final int LINKS = 8;
     private static final int VISITS = 16; // at the same time
     private static final Duration PAUSE = Duration.ofMillis(200); // between two new links
@@ -61,7 +61,7 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
     private final BitcoinNode listener;
     private final Map<Address, Node> nodes = new TreeMap<>(); // guarded by itself
     private final ArrayDeque<Address> unvisited = new ArrayDeque<>(); // guarded by nodes
-    private final ArrayDeque<Happened> troubles = new ArrayDeque<>(); // guarded by nodes
+    private final ArrayDeque<ClusterEvent> troubles = new ArrayDeque<>(); // guarded by nodes
     // The node computes times anew from its clock. An event keeps its first one, or it would seem new; guarded by
     // nodes.
     private final Map<Hash, Long> firstMillis = new HashMap<>();
@@ -147,8 +147,8 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
                 }
                 case BitcoinEvent.Misbehaved(Address peer, String evidence, int points, int total) -> {
                     if (troubles.size() == MOST_EVENTS) troubles.remove();
-                    troubles.add(new Happened(
-                            Happened.now(), "misbehaved", peer.toString(), "it broke a rule", List.of(evidence)));
+                    troubles.add(new ClusterEvent(
+                            ClusterEvent.now(), "misbehaved", peer.toString(), "it broke a rule", List.of(evidence)));
                 }
                 default -> {} // the reports have it
             }
@@ -195,7 +195,7 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
     }
 
     @Override
-    public ClusterView look() throws IOException, InterruptedException {
+    public InspectionSnapshot snapshot() throws IOException, InterruptedException {
         // The first look waits until the first node has answered, and a little for others that it may name.
         for (long waited = 0; waited < PATIENCE_NANOS; waited = System.nanoTime() - startNanos) {
             synchronized (nodes) {
@@ -214,29 +214,29 @@ final class BitcoinTap implements Looks.Look, AutoCloseable {
                 Node node = nodes.get(each.address());
                 if (node != null) node.describe(each);
             }
-            List<Seen> members = nodes.entrySet().stream()
-                    .map(each -> new Seen(
+            List<MemberInfo> members = nodes.entrySet().stream()
+                    .map(each -> new MemberInfo(
                             each.getKey().toString(),
                             each.getKey().toString(),
                             each.getValue().status,
                             each.getValue().tags,
                             each.getValue().rttMillis))
                     .toList();
-            List<Happened> events = new ArrayList<>(troubles);
+            List<ClusterEvent> events = new ArrayList<>(troubles);
             firstMillis.keySet().retainAll(spreads.stream().map(Spread::id).toList());
             for (Spread each : spreads) events.add(happened(each, peers.size()));
-            events.sort(Comparator.comparing(Happened::time));
-            return new ClusterView("Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
+            events.sort(Comparator.comparing(ClusterEvent::time));
+            return new InspectionSnapshot("Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
         }
     }
 
-    Happened happened(Spread spread, int links) {
+    ClusterEvent happened(Spread spread, int links) {
         Spread.Heard origin = spread.heard().getFirst();
         List<String> evidence = new ArrayList<>();
         for (Spread.Heard each : spread.heard())
             evidence.add(each.peer() + " announced it by " + form(each.form()) + " after "
                     + each.afterNanos() / 1_000_000 + " ms");
-        return new Happened(
+        return new ClusterEvent(
                 Instant.ofEpochMilli(firstMillis.computeIfAbsent(spread.id(), none -> spread.firstMillis()))
                         .toString(),
                 spread.isBlock() ? "block" : "transaction",

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.View;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cassandra.CassandraEvent;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Evidence;
@@ -10,7 +10,7 @@ import dev.grapevine.cassandra.Picture;
 import dev.grapevine.cassandra.TokenRing;
 import dev.grapevine.cassandra.Trouble;
 import dev.grapevine.cassandra.node.CassandraObserver;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Looks into a Cassandra cluster through the gossip of its nodes. */
-final class CassandraTap implements Looks.Look, AutoCloseable {
+final class CassandraTap implements InspectOptions.SnapshotSource, AutoCloseable {
     private static final long PATIENCE_NANOS = 20_000_000_000L;
     private static final int MOST_EVENTS = 50;
     private static final long MOST_SKEW_MILLIS = 500;
@@ -39,7 +39,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
             Set.of("LOAD", "SEVERITY", "DISK_USAGE", "INDEX_STATUS", "SSTABLE_VERSIONS");
 
     private final Address contact;
-    private final ArrayDeque<Happened> events = new ArrayDeque<>(); // guarded by itself
+    private final ArrayDeque<ClusterEvent> events = new ArrayDeque<>(); // guarded by itself
     private final Semaphore news = new Semaphore(0);
     private final CassandraObserver observer;
     private volatile long firstLookMillis = Long.MAX_VALUE; // what happened before is no news
@@ -56,7 +56,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
     }
 
     @Override
-    public ClusterView look() throws IOException, InterruptedException {
+    public InspectionSnapshot snapshot() throws IOException, InterruptedException {
         long began = System.nanoTime();
         Picture picture = observer.look();
         while (true) {
@@ -109,7 +109,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
         news.release();
     }
 
-    private static Happened happened(CassandraEvent event) {
+    private static ClusterEvent happened(CassandraEvent event) {
         String kind;
         String sentence;
         switch (event) {
@@ -143,7 +143,7 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
             }
         }
         Evidence evidence = event.evidence();
-        return new Happened(
+        return new ClusterEvent(
                 Instant.ofEpochMilli(evidence.epochMillis()).toString(),
                 kind,
                 event.endpoint().toString(),
@@ -151,20 +151,20 @@ final class CassandraTap implements Looks.Look, AutoCloseable {
                 List.of(evidence.fact()));
     }
 
-    static ClusterView view(String asked, Picture picture, List<Happened> events) {
-        List<Seen> members = new ArrayList<>();
+    static InspectionSnapshot view(String asked, Picture picture, List<ClusterEvent> events) {
+        List<MemberInfo> members = new ArrayList<>();
         for (Endpoint each : picture.endpoints())
-            members.add(new Seen(each.address().toString(), each.address().toString(), status(each), tags(each)));
-        List<View> views = new ArrayList<>();
+            members.add(new MemberInfo(each.address().toString(), each.address().toString(), status(each), tags(each)));
+        List<MemberView> views = new ArrayList<>();
         for (Picture.View each : picture.views()) {
             Trouble trouble = each.trouble();
             String node = each.node().toString();
             views.add(
                     trouble == null
-                            ? View.of(node, doubts(each, picture.endpoints()))
-                            : View.silent(node, trouble.sentence()));
+                            ? MemberView.of(node, doubts(each, picture.endpoints()))
+                            : MemberView.unreachable(node, trouble.sentence()));
         }
-        return new ClusterView("Cassandra", asked, members, views, remarks(picture), events);
+        return new InspectionSnapshot("Cassandra", asked, members, views, remarks(picture), events);
     }
 
     private static String status(Endpoint endpoint) {

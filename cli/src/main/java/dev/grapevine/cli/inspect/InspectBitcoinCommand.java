@@ -46,17 +46,17 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
     private boolean map;
 
     @Mixin
-    private Looks looks = new Looks();
+    private InspectOptions looks = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        InetSocketAddress address = looks.first(output, at, network.port());
+        InetSocketAddress address = looks.contactAddress(output, at, network.port());
         Address first = Address.of(address.getAddress().getAddress(), address.getPort());
         try (BitcoinTap tap = new BitcoinTap(first, network, map)) {
-            return looks.show(output, tap);
+            return looks.run(output, tap);
         }
     }
 }

@@ -72,14 +72,14 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     private boolean tls;
 
     @Mixin
-    private Looks looks = new Looks();
+    private InspectOptions looks = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Address contact = address(looks.first(output, at, PORT));
+        Address contact = address(looks.contactAddress(output, at, PORT));
         Address here = bind == null ? CassandraObserver.towards(contact) : address(output.address(bind, 0));
         Address seen = advertise == null ? here : address(output.address(advertise, here.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
@@ -96,12 +96,12 @@ public final class InspectCassandraCommand implements Callable<Integer> {
             } catch (NoSuchAlgorithmException unusable) {
                 throw new IOException("the keys of Java cannot be used: " + unusable.getMessage(), unusable);
             } catch (IllegalArgumentException refused) {
-                throw output.wrong(refused.getMessage());
+                throw output.usageError(refused.getMessage());
             }
         })) {
             // Also after Ctrl-C no node shall have an answer left that it cannot deliver.
             Runtime.getRuntime().addShutdownHook(new Thread(tap::close));
-            return looks.show(output, tap);
+            return looks.run(output, tap);
         }
     }
 

@@ -63,7 +63,7 @@ public final class InspectRedisCommand implements Callable<Integer> {
     private String bind = "0.0.0.0:0";
 
     @Mixin
-    private Looks looks = new Looks();
+    private InspectOptions looks = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
@@ -71,10 +71,10 @@ public final class InspectRedisCommand implements Callable<Integer> {
     @Override
     @SuppressWarnings("deprecation") // Jedis' newer options cannot use the keys that Java is started with
     public Integer call() throws IOException, InterruptedException {
-        var address = looks.first(output, at, PORT);
+        var address = looks.contactAddress(output, at, PORT);
         String password = System.getenv("REDISCLI_AUTH");
         if (user != null && password == null)
-            throw output.wrong("--user needs the password in the variable REDISCLI_AUTH");
+            throw output.usageError("--user needs the password in the variable REDISCLI_AUTH");
         RedisTap tap = new RedisTap(DefaultJedisClientConfig.builder()
                 .autoNegotiateProtocol(false)
                 .timeoutMillis(TIMEOUT_MILLIS)
@@ -84,13 +84,13 @@ public final class InspectRedisCommand implements Callable<Integer> {
                 .build());
         HostAndPort first = HostAndPort.from(
                 Address.of(address.getAddress().getAddress(), address.getPort()).toString());
-        if (!join) return looks.show(output, new Differences(() -> tap.look(first)));
+        if (!join) return looks.run(output, new SnapshotDiff(() -> tap.look(first)));
         Address own = Address.parse(bind, 0);
-        if (own == null) throw output.wrong("--bind " + bind + " is no IP address");
+        if (own == null) throw output.usageError("--bind " + bind + " is no IP address");
         if (own.port() > MOST_PORT)
-            throw output.wrong("--bind " + bind + ": the port must be " + MOST_PORT + " at most");
-        try (RedisInsider insider = new RedisInsider(tap, first, own, output::complain)) {
-            return looks.show(output, insider);
+            throw output.usageError("--bind " + bind + ": the port must be " + MOST_PORT + " at most");
+        try (RedisInsider insider = new RedisInsider(tap, first, own, output::printError)) {
+            return looks.run(output, insider);
         }
     }
 }

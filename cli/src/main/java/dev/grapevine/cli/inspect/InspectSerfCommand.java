@@ -48,7 +48,7 @@ public final class InspectSerfCommand implements Callable<Integer> {
     private String label = "";
 
     @Mixin
-    private Looks looks = new Looks();
+    private InspectOptions looks = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
@@ -56,9 +56,9 @@ public final class InspectSerfCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         SerfTap tap =
-                output.checked(() -> new SerfTap(new Wire(Bytes.utf8(label), false, 1), keys(), looks.hasPage(output)));
-        InetSocketAddress address = looks.first(output, at, PORT);
-        return looks.show(output, new Differences(() -> tap.look(address)));
+                output.validated(() -> new SerfTap(new Wire(Bytes.utf8(label), false, 1), keys(), looks.hasDashboard(output)));
+        InetSocketAddress address = looks.contactAddress(output, at, PORT);
+        return looks.run(output, new SnapshotDiff(() -> tap.look(address)));
     }
 
     private Keyring keys() {

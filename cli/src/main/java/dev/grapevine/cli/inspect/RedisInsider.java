@@ -1,8 +1,8 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.View;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.cli.inspect.RedisTap.Line;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
@@ -37,7 +37,7 @@ import redis.clients.jedis.exceptions.JedisException;
  * Joins a Redis cluster as an observer. The bus has no good-bye: others would list a node that ends as failed, for ever.
  * So this one makes all nodes forget it before it ends, and does not join if it may not.
  */
-final class RedisInsider implements Looks.Look, AutoCloseable {
+final class RedisInsider implements InspectOptions.SnapshotSource, AutoCloseable {
     private static final int MOST_EVENTS = 100;
     private static final int MOST_LOOKS = 25;
     private static final long SETTLING_MILLIS = 200;
@@ -45,7 +45,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
     private final RedisTap clients;
     private final HostAndPort first;
     private final Consumer<String> complaints;
-    private final ArrayDeque<Happened> events = new ArrayDeque<>(); // guarded by itself
+    private final ArrayDeque<ClusterEvent> events = new ArrayDeque<>(); // guarded by itself
     private final Semaphore news = new Semaphore(0);
     private final RedisNode node;
     private final Thread hook = new Thread(this::leave, "leave"); // Ctrl-C is the usual end
@@ -100,7 +100,7 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
     private void onEvent(RedisEvent event) {
         if (!(event instanceof RedisEvent.Happened happened)) return;
         synchronized (events) {
-            events.add(new Happened(
+            events.add(new ClusterEvent(
                     Instant.ofEpochMilli(happened.epochMillis()).toString(),
                     happened.kind().word(),
                     happened.node(),
@@ -122,14 +122,14 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
     }
 
     @Override
-    public ClusterView look() {
+    public InspectionSnapshot snapshot() {
         List<RedisMember> members = node.members();
-        List<Seen> seen = new ArrayList<>();
+        List<MemberInfo> seen = new ArrayList<>();
         Map<String, Map<String, String>> doubts = new TreeMap<>();
         String self = members.getFirst().name();
         for (RedisMember each : members) {
             if (each.status().equals("alive")) doubts.put(each.name(), new TreeMap<>());
-            seen.add(new Seen(
+            seen.add(new MemberInfo(
                     each.name(),
                     each.name(),
                     each.status(),
@@ -144,11 +144,11 @@ final class RedisInsider implements Looks.Look, AutoCloseable {
             if (!each.status().equals("alive"))
                 doubts.computeIfAbsent(self, none -> new TreeMap<>()).put(each.name(), each.status());
         }
-        seen.sort(Comparator.comparing(Seen::name));
-        List<View> views = new ArrayList<>();
-        doubts.forEach((name, all) -> views.add(View.of(name, all)));
+        seen.sort(Comparator.comparing(MemberInfo::name));
+        List<MemberView> views = new ArrayList<>();
+        doubts.forEach((name, all) -> views.add(MemberView.of(name, all)));
         synchronized (events) {
-            return new ClusterView("Redis", first.toString(), seen, views, node.remarks(), List.copyOf(events));
+            return new InspectionSnapshot("Redis", first.toString(), seen, views, node.remarks(), List.copyOf(events));
         }
     }
 

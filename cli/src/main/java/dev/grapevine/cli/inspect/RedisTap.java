@@ -1,7 +1,7 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.View;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.redis.RedisSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -89,34 +89,34 @@ final class RedisTap {
      *
      * @throws IOException if the first one does not answer, or has no cluster
      */
-    ClusterView look(HostAndPort first) throws IOException, InterruptedException {
+    InspectionSnapshot look(HostAndPort first) throws IOException, InterruptedException {
         List<Line> lines = askFirst(first);
         Map<String, String> names = names(first, lines);
-        List<Seen> members = new ArrayList<>();
+        List<MemberInfo> members = new ArrayList<>();
         for (Line each : lines) members.add(seen(each, names));
-        members.sort(Comparator.comparing(Seen::name));
+        members.sort(Comparator.comparing(MemberInfo::name));
 
         Map<String, List<Line>> answers = new TreeMap<>();
-        List<View> views = new ArrayList<>();
+        List<MemberView> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Map<String, Future<List<Line>>> asked = new TreeMap<>();
             names.forEach((id, name) -> {
-                if (name.equals(id)) views.add(View.silent(name, "nobody knows its address"));
+                if (name.equals(id)) views.add(MemberView.unreachable(name, "nobody knows its address"));
                 else asked.put(name, threads.submit(() -> ask(HostAndPort.from(name))));
             });
             for (Map.Entry<String, Future<List<Line>>> each : asked.entrySet())
                 try {
                     answers.put(each.getKey(), each.getValue().get());
-                    views.add(View.of(each.getKey(), listed(answers.get(each.getKey()), names)));
+                    views.add(MemberView.of(each.getKey(), listed(answers.get(each.getKey()), names)));
                 } catch (ExecutionException silent) {
-                    views.add(View.silent(each.getKey(), reason(silent)));
+                    views.add(MemberView.unreachable(each.getKey(), reason(silent)));
                 }
         }
-        return new ClusterView(
+        return new InspectionSnapshot(
                 "Redis",
                 first.toString(),
                 members,
-                View.ofLists(views, List.of()),
+                MemberView.ofLists(views, List.of()),
                 remarks(lines, answers, names),
                 List.of());
     }
@@ -192,7 +192,7 @@ final class RedisTap {
         return String.valueOf(cause.getMessage());
     }
 
-    private static Seen seen(Line line, Map<String, String> names) {
+    private static MemberInfo seen(Line line, Map<String, String> names) {
         Map<String, String> tags = new LinkedHashMap<>();
         boolean replica = line.flags().contains("slave");
         String master = line.master().equals("-") ? "nobody" : names.getOrDefault(line.master(), line.master());
@@ -201,7 +201,7 @@ final class RedisTap {
         tags.put("epoch", String.valueOf(line.epoch()));
         tags.put("id", line.id());
         String name = String.valueOf(names.get(line.id()));
-        return new Seen(name, name, line.status(), tags);
+        return new MemberInfo(name, name, line.status(), tags);
     }
 
     private static String owned(Line line) {

@@ -1,8 +1,8 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.View;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.serf.Meta;
 import dev.grapevine.serf.PushPullState;
 import dev.grapevine.serf.SerfMessage;
@@ -68,7 +68,7 @@ final class SerfTap {
      *
      * @throws IOException if the first one does not answer; the message says what to do
      */
-    ClusterView look(InetSocketAddress first) throws IOException, InterruptedException {
+    InspectionSnapshot look(InetSocketAddress first) throws IOException, InterruptedException {
         PushPull state = ask(first);
         List<NodeState> nodes =
                 state.nodes().stream().filter(SerfTap::hasAddress).toList();
@@ -77,55 +77,55 @@ final class SerfTap {
         for (NodeState each : alive) addresses.put(each.name(), address(each));
         Map<String, Double> millis = distances == null ? Map.of() : distances.from(first, addresses);
         Set<String> left = new HashSet<>(serf(state).leftMembers());
-        List<Seen> members = new ArrayList<>();
+        List<MemberInfo> members = new ArrayList<>();
         for (NodeState each : nodes)
-            members.add(new Seen(
+            members.add(new MemberInfo(
                     each.name(),
                     text(address(each)),
                     status(each, left),
                     new TreeMap<>(Meta.decode(each.meta())),
                     millis.get(each.name())));
-        members.sort(Comparator.comparing(Seen::name));
+        members.sort(Comparator.comparing(MemberInfo::name));
         List<PushPullState.Slot> recent = new ArrayList<>(serf(state).events());
         recent.removeIf(slot -> slot == null || slot.events() == null);
         recent.sort(Comparator.comparing(PushPullState.Slot::lTime));
-        List<Happened> events = new ArrayList<>();
+        List<ClusterEvent> events = new ArrayList<>();
         for (PushPullState.Slot slot : recent)
             for (PushPullState.Recorded event : slot.events()) events.add(happened(slot.lTime(), event));
-        return new ClusterView("Serf", text(first), members, views(alive, nodes), List.of(), events);
+        return new InspectionSnapshot("Serf", text(first), members, views(alive, nodes), List.of(), events);
     }
 
-    private static Happened happened(long logicalTime, PushPullState.Recorded event) {
+    private static ClusterEvent happened(long logicalTime, PushPullState.Recorded event) {
         Bytes payload = event.payload();
-        return Happened.userEvent(
+        return ClusterEvent.userEvent(
                 "", event.name(), payload == null ? "" : payload.text(), "logical time " + logicalTime);
     }
 
-    private List<View> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
+    private List<MemberView> views(List<NodeState> members, List<NodeState> known) throws InterruptedException {
         List<NodeState> some = new ArrayList<>(members);
         java.util.Collections.shuffle(some);
-        List<Future<View>> asked = new ArrayList<>();
-        List<View> views = new ArrayList<>();
+        List<Future<MemberView>> asked = new ArrayList<>();
+        List<MemberView> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (NodeState each : some.subList(0, Math.min(MOST_ASKED, some.size())))
                 asked.add(threads.submit(() -> view(each)));
-            for (Future<View> each : asked) views.add(each.get());
+            for (Future<MemberView> each : asked) views.add(each.get());
         } catch (ExecutionException fault) {
             throw new IllegalStateException(fault.getCause());
         }
         views.sort(Comparator.comparing(view -> view.members().getFirst()));
-        return View.ofLists(views, known.stream().map(NodeState::name).toList());
+        return MemberView.ofLists(views, known.stream().map(NodeState::name).toList());
     }
 
-    private View view(NodeState member) {
+    private MemberView view(NodeState member) {
         try {
             PushPull state = ask(address(member));
             Set<String> left = new HashSet<>(serf(state).leftMembers());
             Map<String, String> listed = new TreeMap<>();
             for (NodeState each : state.nodes()) listed.put(each.name(), status(each, left));
-            return View.of(member.name(), listed);
+            return MemberView.of(member.name(), listed);
         } catch (IOException | RuntimeException silent) { // one odd answer hides no other
-            return View.silent(member.name(), String.valueOf(silent.getMessage()));
+            return MemberView.unreachable(member.name(), String.valueOf(silent.getMessage()));
         }
     }
 

@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
-import dev.grapevine.cli.output.Pace;
+import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
@@ -24,71 +24,71 @@ import picocli.CommandLine.Mixin;
         name = "watch",
         description = "Print each member that joins, leaves, fails or returns, as a running node sees it.",
         mixinStandardHelpOptions = true,
-        footer = {"  grapevine watch --at 10.0.0.5:7946", "  grapevine watch --at 10.0.0.5:7946 --json"})
+        footer = {"  grapevine watch --addr 10.0.0.5:7946", "  grapevine watch --addr 10.0.0.5:7946 --json"})
 public final class WatchCommand implements Callable<Integer> {
-    private static final String FORGOTTEN = "forgotten";
-    private static final int REPORTED = 1_000; // the latest changes
+    private static final String REAPED = "reaped";
+    private static final int MAX_REPORTED_CHANGES = 1_000; // most recent changes kept for --report
 
     @Mixin
-    private Target target = new Target();
+    private TargetNode target = new TargetNode();
 
     @Mixin
-    private Pace pace = new Pace(Duration.ofSeconds(1));
+    private PollOptions polling = new PollOptions(Duration.ofSeconds(1));
 
     @Mixin
     private Output output = new Output();
 
     private final List<Change> changes = new ArrayList<>();
-    private @Nullable Map<String, InspectionReport.MemberInfo> before;
+    private @Nullable Map<String, InspectionReport.MemberInfo> lastPoll;
 
     /** The JSON document of one change; {@code before} is the earlier status, null for a new member. */
-    private record Change(String at, String name, @Nullable String before, String status, String address, String why) {}
+    private record Change(String time, String name, @Nullable String before, String status, String address, String why) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        pace.keep(output, this::look, Thread::sleep);
-        return ExitCode.DONE;
+        polling.repeat(output, this::poll, Thread::sleep);
+        return ExitCode.OK;
     }
 
-    private void look() throws IOException {
-        InspectionReport report = target.ask("", output);
-        Map<String, InspectionReport.MemberInfo> known = before;
-        Map<String, InspectionReport.MemberInfo> now = new LinkedHashMap<>();
-        for (InspectionReport.MemberInfo each : report.members()) now.put(each.name(), each);
-        before = now;
-        if (known == null)
+    private void poll() throws IOException {
+        InspectionReport report = target.fetchReport("", output);
+        Map<String, InspectionReport.MemberInfo> previous = lastPoll;
+        Map<String, InspectionReport.MemberInfo> current = new LinkedHashMap<>();
+        for (InspectionReport.MemberInfo member : report.members()) current.put(member.name(), member);
+        lastPoll = current;
+        if (previous == null)
             output.printLine(
                     report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");
-        else compare(known, now);
-        if (output.isReported())
+        else compare(previous, current);
+        if (output.hasReport())
             output.writeReport(MembersCommand.page(report)
-                    .records("What happened", changes)
+                    .records("Events", changes)
                     .html());
     }
 
-    private void compare(Map<String, InspectionReport.MemberInfo> known, Map<String, InspectionReport.MemberInfo> now) {
-        for (InspectionReport.MemberInfo each : now.values()) {
-            InspectionReport.MemberInfo old = known.remove(each.name());
+    private void compare(Map<String, InspectionReport.MemberInfo> previous, Map<String, InspectionReport.MemberInfo> current) {
+        for (InspectionReport.MemberInfo member : current.values()) {
+            InspectionReport.MemberInfo old = previous.remove(member.name());
             if (old == null
-                    || !old.status().equals(each.status())
-                    || !old.address().equals(each.address())) show(old, each, each.status());
+                    || !old.status().equals(member.status())
+                    || !old.address().equals(member.address())) printChange(old, member, member.status());
         }
-        for (InspectionReport.MemberInfo gone : known.values()) show(gone, gone, FORGOTTEN);
+        for (InspectionReport.MemberInfo reaped : previous.values()) printChange(reaped, reaped, REAPED);
     }
 
-    private void show(InspectionReport.@Nullable MemberInfo old, InspectionReport.MemberInfo member, String status) {
-        String at = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
-        String why = status.equals(FORGOTTEN) ? "" : String.join("", member.why());
-        Change change = new Change(at, member.name(), old == null ? null : old.status(), status, member.address(), why);
+    private void printChange(InspectionReport.@Nullable MemberInfo old, InspectionReport.MemberInfo member, String status) {
+        String time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+        String why = status.equals(REAPED) ? "" : String.join("", member.why());
+        Change change = new Change(time, member.name(), old == null ? null : old.status(), status, member.address(), why);
         if (output.isJson()) output.print(change, new Page(""));
         else
             output.printLine(Page.event(
-                    at,
+                    time,
                     member.name(),
                     status,
                     "its address is " + member.address(),
                     why.isEmpty() ? List.of() : List.of(why)));
-        if (changes.size() == REPORTED) changes.removeFirst();
+        if (changes.size() == MAX_REPORTED_CHANGES) changes.removeFirst();
         changes.add(change);
     }
 }

@@ -1,4 +1,7 @@
-/** {@code grapevine inspect}: looks into clusters of other systems, in their own language, without being a member. */
+/**
+ * Commands that read a running cluster: {@code members}, {@code why}, {@code top} and {@code watch} for Grapevine, and
+ * {@code inspect} for other systems, in their own protocols.
+ */
 @NullMarked
 package dev.grapevine.cli.inspect;
 

@@ -21,10 +21,10 @@ import picocli.CommandLine.Spec;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The options that all commands share, and the methods that show progress and results. */
+/** The output options that all commands share, with methods to validate arguments and print progress and results. */
 public class Output {
-    private static final String PAINT =
-            "\u001b\\[(?:[012]|38;5;(?:28|130|196))m"; // what paint() writes; others can hide text
+    private static final String COLOR_CODES =
+            "\u001b\\[(?:[012]|38;5;(?:28|130|196))m"; // the codes that paint() writes; others could hide text
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec spec;
@@ -46,160 +46,162 @@ public class Output {
         }
     }
 
-    /** The same with a seed, for commands that use random numbers. */
+    /** Adds {@code --seed}, for commands that use randomness. */
     public static final class Seeded extends Output {
-        private static final int SEEDS = 1_000_000; // short enough to type again
+        private static final int SEED_BOUND = 1_000_000; // short enough to retype
 
         @Option(
                 names = "--seed",
                 paramLabel = "N",
                 description =
-                        "Seed of the random generators. Simulations use 1 by default, demonstrations a random one.")
+                        "Seed of the random generators. Simulations use 1 by default, the demo a random one.")
         private @Nullable Long seed;
 
-        /** The seed that was given, else a random one. */
+        /** Returns {@code --seed}, or a random seed if it is absent. */
         public long seed() {
-            return seed(new SecureRandom().nextInt(SEEDS));
+            return seed(new SecureRandom().nextInt(SEED_BOUND));
         }
 
-        /** The seed that was given, else {@code otherwise}. */
-        public long seed(long otherwise) {
-            return seed == null ? otherwise : seed;
+        /** Returns {@code --seed}, or {@code defaultSeed} if it is absent. */
+        public long seed(long defaultSeed) {
+            return seed == null ? defaultSeed : seed;
         }
     }
 
-    /** Checked before any long work begins. */
-    @Option(names = "--report", paramLabel = "FILE", description = "Also write an HTML page that needs no network.")
+    /** Validates the file at parse time, before any long work starts. */
+    @Option(names = "--report", paramLabel = "FILE", description = "Also write a self-contained HTML report.")
     final void report(@Nullable Path file) {
         report = file;
         if (file != null) checkFile("--report", file);
     }
 
-    /** Refuses a file that cannot be written. */
+    /** Throws a usage error if the file cannot be written. */
     public final void checkFile(String option, Path file) {
-        Path folder = file.toAbsolutePath().getParent();
-        String wrong = Files.isDirectory(file)
+        Path parent = file.toAbsolutePath().getParent();
+        String reason = Files.isDirectory(file)
                 ? "it is a directory"
-                : folder == null || !Files.isDirectory(folder)
-                        ? "there is no directory " + folder
-                        : !Files.isWritable(Files.exists(file) ? file : folder) ? "permission denied" : null;
-        if (wrong != null) throw wrong(option + ": " + file + " cannot be written: " + wrong);
+                : parent == null || !Files.isDirectory(parent)
+                        ? "there is no directory " + parent
+                        : !Files.isWritable(Files.exists(file) ? file : parent) ? "permission denied" : null;
+        if (reason != null) throw usageError(option + ": " + file + " cannot be written: " + reason);
     }
 
-    /** Refuses a directory that cannot be created or written to. Null means no directory. */
+    /** Throws a usage error if the directory cannot be created or written to. Accepts null. */
     public void checkDirectory(String option, @Nullable Path directory) {
         if (directory == null) return;
         try {
             Files.createDirectories(directory);
             Files.delete(Files.createTempFile(directory, ".try", null));
-        } catch (IOException unusable) {
-            String why = unusable instanceof AccessDeniedException
+        } catch (IOException e) {
+            String reason = e instanceof AccessDeniedException
                     ? "permission denied"
-                    : unusable instanceof FileAlreadyExistsException ? "it is a file" : unusable.getMessage();
-            throw wrong(option + " " + directory + ": cannot write there (" + why + ")");
+                    : e instanceof FileAlreadyExistsException ? "it is a file" : e.getMessage();
+            throw usageError(option + " " + directory + ": cannot write there (" + reason + ")");
         }
     }
 
-    /** Whether to print the result as a JSON document. */
     public boolean isJson() {
         return json;
     }
 
-    /** Whether to write an HTML page. */
-    public boolean isReported() {
+    /** Returns whether {@code --report} was given. */
+    public boolean hasReport() {
         return report != null;
     }
 
-    /** The error for a wrong command line. */
-    public final ParameterException wrong(@Nullable String what) {
-        return new ParameterException(Objects.requireNonNull(spec).commandLine(), String.valueOf(what));
+    /** Returns the exception for an invalid command line. */
+    public final ParameterException usageError(@Nullable String message) {
+        return new ParameterException(Objects.requireNonNull(spec).commandLine(), String.valueOf(message));
     }
 
-    /** Reads the address of another program: {@code host}, {@code host:port} or {@code [v6]:port}. */
+    /** Parses and resolves {@code host}, {@code host:port} or {@code [v6]:port}. */
     public InetSocketAddress address(String text, int defaultPort) {
         int colon = text.lastIndexOf(':');
-        // Several colons without brackets are an IPv6 address, which has no port.
+        // Several colons without brackets mean an IPv6 address without a port.
         boolean hasPort = text.startsWith("[") ? colon > text.indexOf(']') : colon >= 0 && text.indexOf(':') == colon;
         String host = hasPort ? text.substring(0, colon) : text;
         try {
             InetSocketAddress address =
                     new InetSocketAddress(host, hasPort ? Integer.parseInt(text.substring(colon + 1)) : defaultPort);
             if (!host.isEmpty() && !address.isUnresolved()) return address;
-        } catch (IllegalArgumentException noPort) {
-            throw wrong(text + " is no address like 10.0.0.5:" + defaultPort);
+        } catch (IllegalArgumentException e) {
+            throw usageError(text + " is not an address like 10.0.0.5:" + defaultPort);
         }
-        throw wrong("unknown host '" + host + "'");
+        throw usageError("unknown host '" + host + "'");
     }
 
-    /** Refuses a number that is out of range. */
-    public void within(String option, double value, double least, double most) {
-        if (!(value >= least && value <= most))
-            throw wrong(option + " must be within " + plain(least) + " to " + plain(most) + ", not " + plain(value));
+    /** Throws a usage error if the value is outside the inclusive range. */
+    public void checkRange(String option, double value, double min, double max) {
+        if (!(value >= min && value <= max))
+            throw usageError(option + " must be within " + formatBound(min) + " to " + formatBound(max) + ", not " + formatBound(value));
     }
 
-    private static String plain(double value) {
+    private static String formatBound(double value) {
         return value == Math.rint(value) ? String.valueOf((long) value) : String.valueOf(value);
     }
 
-    /** The result of {@code settings}. An argument that it refuses counts as a wrong command line. */
-    public <T> T checked(Supplier<T> settings) {
+    /** Calls {@code action}, turning an {@link IllegalArgumentException} into a usage error. */
+    public <T> T validated(Supplier<T> action) {
         try {
-            return settings.get();
-        } catch (IllegalArgumentException refused) {
-            throw wrong(refused.getMessage());
+            return action.get();
+        } catch (IllegalArgumentException e) {
+            throw usageError(e.getMessage());
         }
     }
 
-    /** Prints a line at once: on standard output, or on standard error if a JSON document follows. */
+    /** Prints a line immediately: on stdout, or on stderr with {@code --json}. */
     public void printLine(String line) {
         screen().line(colored(line));
     }
 
-    /** Prints a line on standard error. */
-    public void complain(String line) {
-        Objects.requireNonNull(spec).commandLine().getErr().println(harmless(line));
+    /** Prints a line on stderr. */
+    public void printError(String line) {
+        Objects.requireNonNull(spec).commandLine().getErr().println(sanitize(line));
     }
 
-    /** Clears the terminal, if the result goes to one. */
+    /** Clears the screen if stdout is a terminal. */
     public void clear() {
         if (json || !Screen.isTerminal(1)) return;
         Objects.requireNonNull(spec).commandLine().getOut().print("\u001b[H\u001b[J");
     }
 
-    /** A progress bar if standard error is a terminal. */
-    public Progress progress(String task, long most) {
-        return new Progress(screen(), task, most);
+    /** Returns a progress bar, which is visible only if stderr is a terminal. */
+    public Progress progress(String task, long max) {
+        return new Progress(screen(), task, max);
     }
 
     /**
-     * Shows a result in the forms that the user requested.
+     * Prints a result, and writes the HTML report if one was requested.
      *
-     * @param result becomes the JSON document: a record, or anything else that Jackson prints
-     * @param page the same for people
-     * @param good whether the command succeeded
+     * @param result serialized by Jackson for {@code --json}
+     * @param page the human-readable form
+     * @param success whether the command succeeded
      * @return the command's exit code
      */
-    public int show(Object result, Page page, boolean good) throws IOException {
+    public int show(Object result, Page page, boolean success) throws IOException {
         print(result, page);
         if (report != null) writeReport(page.html());
-        return good ? ExitCode.DONE : ExitCode.FAILED;
+        return success ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    /** Writes the page that the user requested; see {@link #isReported}. */
+    /** Writes the file of {@code --report}; see {@link #hasReport}. */
     public void writeReport(String html) throws IOException {
         Files.writeString(Objects.requireNonNull(report), html);
     }
 
-    /** Prints a result as a JSON document, or its page as text. */
+    /** Prints the result as JSON, or the page as text. */
     public void print(Object result, Page page) {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        if (json) out.println(document(result));
+        if (json) out.println(toJson(result));
         else out.print(colored(page.text()));
         out.flush();
     }
 
-    /** JSON may hold the upper control characters as they are, but some terminals obey these too. */
-    private static String document(Object result) {
+    /**
+     * Serializes a result. C1 control characters are legal in JSON, but are escaped since some terminals interpret
+     * them.
+     */
+    private static String toJson(Object result) {
         String text = JsonMapper.builder()
                 .enable(SerializationFeature.INDENT_OUTPUT)
                 .build()
@@ -207,7 +209,7 @@ public class Output {
         return Pattern.compile("[\\x80-\\x9f]")
                 .matcher(text)
                 .replaceAll(
-                        found -> "\\\\u00" + Integer.toHexString(found.group().charAt(0)));
+                        match -> "\\\\u00" + Integer.toHexString(match.group().charAt(0)));
     }
 
     private synchronized Screen screen() {
@@ -221,36 +223,38 @@ public class Output {
 
     private String colored(String text) {
         boolean colors = !noColor && System.getenv("NO_COLOR") == null && Screen.isTerminal(1);
-        return colors ? harmless(text) : harmless(text).replaceAll(PAINT, "");
+        return colors ? sanitize(text) : sanitize(text).replaceAll(COLOR_CODES, "");
     }
 
-    /** Others choose their names, tags and error messages: these may have our colors in a terminal, and no more. */
-    public static String harmless(String text) {
-        return text.replaceAll("(?!" + PAINT + ")[\\p{Cc}&&[^\n\t]]", "?");
+    /**
+     * Replaces control characters other than our own color codes, since names, tags and errors come from untrusted
+     * peers.
+     */
+    public static String sanitize(String text) {
+        return text.replaceAll("(?!" + COLOR_CODES + ")[\\p{Cc}&&[^\n\t]]", "?");
     }
 
-    // The basic green is pale on white, and the basic red dim on black. These three of the 256 colors read well on
-    // both.
-    public static String good(String text) {
+    // The basic green is pale on white, and the basic red dim on black. These 256-color codes are readable on both.
+    public static String green(String text) {
         return paint("38;5;28", text);
     }
 
-    public static String bad(String text) {
+    public static String red(String text) {
         return paint("38;5;196", text);
     }
 
-    /** The status of a member, in the color that it has on pages. Other words stay as they are. */
-    public static String status(String word) {
-        return switch (word) {
-            case "alive" -> good(word);
-            case "suspect", "suspected" -> paint("38;5;130", word);
-            case "failed" -> bad(word);
-            case "left" -> faint(word);
-            default -> word;
+    /** Colors a member status as the dashboard does. Returns other strings unchanged. */
+    public static String status(String status) {
+        return switch (status) {
+            case "alive" -> green(status);
+            case "suspect", "suspected" -> paint("38;5;130", status);
+            case "failed" -> red(status);
+            case "left" -> faint(status);
+            default -> status;
         };
     }
 
-    public static String strong(String text) {
+    public static String bold(String text) {
         return paint("1", text);
     }
 

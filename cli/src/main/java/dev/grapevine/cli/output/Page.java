@@ -19,108 +19,107 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A result for people: as text for a terminal, and as an HTML page. The HTML page also has charts, which a script draws
- * from the data in it. Style, script and the charting library (uPlot) are inside the page, so it needs no network and
- * can be sent by mail.
+ * A human-readable result, rendered both as terminal text and as HTML. The HTML form also has charts. It is
+ * self-contained: styles, scripts, data and the chart library (uPlot) are inlined.
  */
 public final class Page {
-    /** The folder of the charting library among the resources. */
+    /** The resource directory of uPlot. */
     public static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
 
-    /** The colors and controls of all pages, among the resources. */
+    /** The style sheet shared with the dashboard. */
     public static final String THEME = "/dev/grapevine/agent/http/theme.css";
 
-    /** A longer cell does not widen its column, or one member could make the rows of all others huge. */
-    private static final int WIDEST = 200;
+    /** Longer cells do not widen their column, so that one member cannot inflate all rows. */
+    private static final int MAX_COLUMN_WIDTH = 200;
 
     private final String title;
     private final StringBuilder body = new StringBuilder();
     private final StringBuilder text = new StringBuilder();
     private final StringBuilder scripts = new StringBuilder();
-    private final List<Map<String, Object>> drawings = new ArrayList<>();
+    private final List<Map<String, Object>> charts = new ArrayList<>();
 
     public Page(String title) {
         this.title = title;
-        body.append("<h1>").append(escaped(title)).append("</h1>\n");
-        plain(Output.strong(title));
+        body.append("<h1>").append(escapeHtml(title)).append("</h1>\n");
+        plain(Output.bold(title));
     }
 
-    /** A sentence in green or red that says whether the result is good. */
-    public Page verdict(boolean good, String sentence) {
-        body.append("<p class=\"verdict ").append(good ? "good" : "bad").append("\">");
-        body.append(escaped(sentence)).append("</p>\n");
-        return plain(good ? Output.good(sentence) : Output.bad(sentence));
+    /** Adds a green or red line that states the outcome. */
+    public Page outcome(boolean success, String message) {
+        body.append("<p class=\"verdict ").append(success ? "good" : "bad").append("\">");
+        body.append(escapeHtml(message)).append("</p>\n");
+        return plain(success ? Output.green(message) : Output.red(message));
     }
 
-    public Page text(String sentence) {
-        body.append("<p>").append(escaped(sentence)).append("</p>\n");
-        return plain(sentence);
+    public Page text(String message) {
+        body.append("<p>").append(escapeHtml(message)).append("</p>\n");
+        return plain(message);
     }
 
-    /** The command line that repeats this result. */
-    public Page again(String line) {
-        body.append("<p>Again:</p><pre><code>").append(escaped(line)).append("</code></pre>\n");
-        return plain("Again: " + line);
+    /** Adds the command line that reproduces this result. */
+    public Page reproduceWith(String line) {
+        body.append("<p>To reproduce:</p><pre><code>").append(escapeHtml(line)).append("</code></pre>\n");
+        return plain("To reproduce: " + line);
     }
 
-    /** A line for the terminal alone. */
+    /** Adds a line to the terminal form only. */
     public Page plain(String line) {
         text.append(line).append('\n');
         return this;
     }
 
-    /** An event and its evidence, for the terminal alone: in the words and order of the agent's page. */
-    public static String event(String time, String subject, String kind, String sentence, List<String> evidence) {
-        // A line break in a member's name or event could forge an event.
+    /** Formats an event and its evidence for the terminal, in the same layout as the dashboard. */
+    public static String event(String time, String subject, String kind, String message, List<String> evidence) {
+        // A line break in a member's name or payload could forge an event.
         return Stream.concat(
-                        Stream.of(Output.faint(time) + " " + subject + " " + Output.status(kind) + ": " + sentence),
-                        evidence.stream().map(fact -> "  " + Output.faint(fact)))
+                        Stream.of(Output.faint(time) + " " + subject + " " + Output.status(kind) + ": " + message),
+                        evidence.stream().map(item -> "  " + Output.faint(item)))
                 .map(line -> line.replace('\n', ' '))
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Single figures, each with its name. */
-    public Page figures(Map<String, ? extends @Nullable Object> figures) {
-        int width = figures.keySet().stream().mapToInt(String::length).max().orElse(0);
+    /** Adds a list of named values. */
+    public Page summary(Map<String, ? extends @Nullable Object> values) {
+        int width = values.keySet().stream().mapToInt(String::length).max().orElse(0);
         body.append("<dl class=\"figures\">");
-        figures.forEach((name, value) -> {
-            String shown = Numbers.text(value);
-            body.append("<div><dt>").append(escaped(name)).append("</dt><dd>");
-            body.append(escaped(shown)).append("</dd></div>");
-            plain("  " + name + " ".repeat(width - name.length()) + "  " + shown);
+        values.forEach((name, value) -> {
+            String displayed = Numbers.format(value);
+            body.append("<div><dt>").append(escapeHtml(name)).append("</dt><dd>");
+            body.append(escapeHtml(displayed)).append("</dd></div>");
+            plain("  " + name + " ".repeat(width - name.length()) + "  " + displayed);
         });
         body.append("</dl>\n");
         return this;
     }
 
-    /** The numbers and texts of a record, each with its name, except those in {@code without}. */
-    public Page figures(Record record, String... without) {
-        Map<String, @Nullable Object> figures = new LinkedHashMap<>();
-        for (RecordComponent each : shown(record, without)) figures.put(words(each.getName()), value(record, each));
-        return figures(figures);
+    /** Adds the scalar components of a record as named values, except the excluded ones. */
+    public Page summary(Record record, String... excluded) {
+        Map<String, @Nullable Object> values = new LinkedHashMap<>();
+        for (RecordComponent component : scalarComponents(record, excluded)) values.put(label(component.getName()), value(record, component));
+        return summary(values);
     }
 
-    /** A table of records, with a column for each number or text, except those in {@code without}. */
-    public Page records(String heading, List<? extends Record> rows, String... without) {
+    /** Adds a table with a column for each scalar component of the records, except the excluded ones. */
+    public Page records(String heading, List<? extends Record> rows, String... excluded) {
         if (rows.isEmpty()) return this;
-        List<RecordComponent> shown = shown(rows.getFirst(), without);
+        List<RecordComponent> displayed = scalarComponents(rows.getFirst(), excluded);
         return table(
                 heading,
-                shown.stream().map(each -> words(each.getName())).toList(),
+                displayed.stream().map(component -> label(component.getName())).toList(),
                 rows.stream()
-                        .map(row -> shown.stream()
-                                .map(each -> Numbers.text(value(row, each)))
+                        .map(row -> displayed.stream()
+                                .map(component -> Numbers.format(value(row, component)))
                                 .toList())
                         .toList());
     }
 
-    private static List<RecordComponent> shown(Record record, String... without) {
+    private static List<RecordComponent> scalarComponents(Record record, String... excluded) {
         return Arrays.stream(record.getClass().getRecordComponents())
-                .filter(each -> !List.of(without).contains(each.getName()))
-                .filter(each -> each.getType().isPrimitive()
-                        || Number.class.isAssignableFrom(each.getType())
-                        || each.getType() == String.class
-                        || each.getType() == Boolean.class)
+                .filter(component -> !List.of(excluded).contains(component.getName()))
+                .filter(component -> component.getType().isPrimitive()
+                        || Number.class.isAssignableFrom(component.getType())
+                        || component.getType() == String.class
+                        || component.getType() == Boolean.class)
                 .toList();
     }
 
@@ -129,89 +128,89 @@ public final class Page {
             Method accessor = component.getAccessor();
             accessor.setAccessible(true);
             return accessor.invoke(row);
-        } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    /** A Java name in words: {@code lastHop} is "last hop", {@code joinMillis} is "join, ms". */
-    public static String words(String name) {
+    /** Turns a Java name into a label: {@code lastHop} becomes "last hop", {@code joinMillis} "join, ms". */
+    public static String label(String name) {
         return name.replaceAll("([A-Z])", " $1").toLowerCase(Locale.ROOT).replaceAll(" millis$", ", ms");
     }
 
-    /** A table; columns with nothing but numbers are aligned at the right, and empty ones are left out. */
+    /** Adds a table. Numeric columns are right-aligned, and empty columns are omitted. */
     public Page table(String heading, List<String> columns, List<List<String>> rows) {
         if (rows.isEmpty()) return this;
-        List<Integer> filled = IntStream.range(0, columns.size())
+        List<Integer> nonEmpty = IntStream.range(0, columns.size())
                 .filter(i -> rows.stream().anyMatch(row -> !row.get(i).isEmpty()))
                 .boxed()
                 .toList();
-        return filledTable(
+        return renderTable(
                 heading,
-                cells(columns, filled),
-                rows.stream().map(row -> cells(row, filled)).toList());
+                cells(columns, nonEmpty),
+                rows.stream().map(row -> cells(row, nonEmpty)).toList());
     }
 
     private static List<String> cells(List<String> row, List<Integer> columns) {
-        // A line break in a member's name or event could forge a row.
+        // A line break in a member's name or payload could forge a row.
         return columns.stream().map(i -> row.get(i).replace('\n', ' ')).toList();
     }
 
-    private Page filledTable(String heading, List<String> columns, List<List<String>> rows) {
+    private Page renderTable(String heading, List<String> columns, List<List<String>> rows) {
         int[] widths = new int[columns.size()];
-        boolean[] numbers = new boolean[widths.length];
+        boolean[] numeric = new boolean[widths.length];
         for (int i = 0; i < widths.length; i++) {
             int column = i;
-            numbers[i] = rows.stream().allMatch(row -> row.get(column).matches("[-–+\\d.,e]*"));
+            numeric[i] = rows.stream().allMatch(row -> row.get(column).matches("[-–+\\d.,e]*"));
             widths[i] = Stream.concat(Stream.of(columns), rows.stream())
                     .mapToInt(row -> row.get(column).length())
-                    .filter(length -> length <= WIDEST)
+                    .filter(length -> length <= MAX_COLUMN_WIDTH)
                     .max()
                     .orElse(0);
         }
-        body.append("<section><h2>").append(escaped(heading)).append("</h2><div class=\"wide\"><table>");
-        plain("\n" + Output.strong(heading)).plain(Output.faint(line(columns, widths, numbers)));
-        row("th", columns, numbers);
+        body.append("<section><h2>").append(escapeHtml(heading)).append("</h2><div class=\"wide\"><table>");
+        plain("\n" + Output.bold(heading)).plain(Output.faint(line(columns, widths, numeric)));
+        row("th", columns, numeric);
         for (List<String> row : rows) {
-            row("td", row, numbers);
-            plain(line(row, widths, numbers));
+            row("td", row, numeric);
+            plain(line(row, widths, numeric));
         }
         body.append("</table></div></section>\n");
         return plain("");
     }
 
-    private void row(String kind, List<String> cells, boolean... numbers) {
+    private void row(String kind, List<String> cells, boolean... numeric) {
         body.append("<tr>");
-        for (int i = 0; i < numbers.length; i++) {
+        for (int i = 0; i < numeric.length; i++) {
             String cell = cells.get(i);
             String style = Output.status(cell).equals(cell) ? "text" : "text " + cell;
-            body.append("<" + kind + (numbers[i] ? ">" : " class=\"" + style + "\">"))
-                    .append(escaped(cell))
+            body.append("<" + kind + (numeric[i] ? ">" : " class=\"" + style + "\">"))
+                    .append(escapeHtml(cell))
                     .append("</" + kind + ">");
         }
         body.append("</tr>\n");
     }
 
-    private static String line(List<String> cells, int[] widths, boolean[] numbers) {
+    private static String line(List<String> cells, int[] widths, boolean[] numeric) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
             String space = " ".repeat(Math.max(0, widths[i] - cells.get(i).length()));
-            line.append(numbers[i] ? space + cells.get(i) : Output.status(cells.get(i)) + space)
+            line.append(numeric[i] ? space + cells.get(i) : Output.status(cells.get(i)) + space)
                     .append("  ");
         }
         return line.toString().stripTrailing();
     }
 
-    /** One line of a chart; with {@code least} and {@code most}, the range around it is shaded. */
+    /** One series of a chart. If {@code min} and {@code max} are given, the band between them is shaded. */
     public record Line(
-            String name, double[] values, boolean dashed, double @Nullable [] least, double @Nullable [] most) {
-        /** A line without a shaded range. */
+            String name, double[] values, boolean dashed, double @Nullable [] min, double @Nullable [] max) {
+        /** Creates a series without a band. */
         public Line(String name, double[] values, boolean dashed) {
             this(name, values, dashed, null, null);
         }
     }
 
-    /** Lines over {@code x}; NaN leaves a gap. */
+    /** Adds a line chart over {@code x}; NaN leaves a gap. */
     public Page lines(String heading, String note, String xName, double[] x, String unit, List<Line> lines) {
         return chart("lines", heading, note, xName, x, unit, lines);
     }
@@ -221,91 +220,91 @@ public final class Page {
     }
 
     /**
-     * A histogram in at most {@code bins} bars, which start at {@code from} or at the least value if that is smaller;
-     * nothing without values.
+     * Adds a histogram of at most {@code bins} bars, starting at {@code from} or the smallest value if that is lower.
+     * Adds nothing if there are no values.
      */
     public Page histogram(String heading, String note, String xName, double[] values, int bins, double from) {
         if (values.length == 0) return this;
-        double least = from;
-        double most = -Double.MAX_VALUE;
-        boolean whole = true;
+        double min = from;
+        double max = -Double.MAX_VALUE;
+        boolean integral = true;
         for (double value : values) {
-            least = Math.min(least, value);
-            most = Math.max(most, value);
-            whole &= value == Math.rint(value);
+            min = Math.min(min, value);
+            max = Math.max(max, value);
+            integral &= value == Math.rint(value);
         }
-        double width = Math.max((most - least) / bins, 1e-9);
-        if (whole) width = Math.max(1, Math.ceil((most - least + 1) / bins));
-        int count = (int) Math.floor((most - least) / width) + 1;
+        double width = Math.max((max - min) / bins, 1e-9);
+        if (integral) width = Math.max(1, Math.ceil((max - min + 1) / bins));
+        int count = (int) Math.floor((max - min) / width) + 1;
         double[] x = new double[count];
         double[] heights = new double[count];
-        for (int i = 0; i < count; i++) x[i] = least + width * (whole && width == 1 ? i : i + 0.5);
-        for (double value : values) heights[Math.min(count - 1, (int) ((value - least) / width))]++;
+        for (int i = 0; i < count; i++) x[i] = min + width * (integral && width == 1 ? i : i + 0.5);
+        for (double value : values) heights[Math.min(count - 1, (int) ((value - min) / width))]++;
         return bars(heading, note, xName, x, "count", heights);
     }
 
     /**
-     * The tree by which an update spread, with a slider for the time. Its rings are the hops from the source.
+     * Adds the propagation tree of an update, with a time slider. Each ring is one hop from the source.
      *
-     * @param node   the nodes that received it, in that order
-     * @param parent the node that sent it to each; -1 for the source
-     * @param at     when each received it
+     * @param node the nodes that received the update, in order of arrival
+     * @param parent the sender for each of them; -1 for the source
+     * @param at the arrival time for each of them
      */
-    public Page spread(String heading, String note, String unit, int nodes, int[] node, int[] parent, double[] at) {
-        Map<String, Object> drawing = drawing("spread", heading, note);
-        drawing.put("unit", unit);
-        drawing.put("nodes", nodes);
-        drawing.put("node", node);
-        drawing.put("parent", parent);
-        drawing.put("at", at);
+    public Page propagationChart(String heading, String note, String unit, int nodes, int[] node, int[] parent, double[] at) {
+        Map<String, Object> chart = addChart("spread", heading, note);
+        chart.put("unit", unit);
+        chart.put("nodes", nodes);
+        chart.put("node", node);
+        chart.put("parent", parent);
+        chart.put("at", at);
         return this;
     }
 
-    /** How an update reached a node: from which other one, null where it began, and after how many hops. */
-    public record Step(String node, @Nullable String from, int hops, String remark) {}
+    /** How an update reached a node; {@code from} is null at the origin. */
+    public record Step(String node, @Nullable String from, int hops, String note) {}
 
-    /** Who told whom, for the terminal alone: a tree of at most {@code most} lines. */
-    public Page paths(List<Step> steps, int most) {
+    /** Adds a propagation tree of at most {@code maxLines} lines to the terminal form only. */
+    public Page propagationTree(List<Step> steps, int maxLines) {
         List<String> lines = new ArrayList<>();
         for (Step root : steps) {
             if (root.from() != null) continue;
-            lines.add("  " + root.node() + "  " + Output.faint(root.remark()));
-            branches(root, steps.stream().collect(Collectors.groupingBy(each -> "" + each.from())), "  ", lines);
+            lines.add("  " + root.node() + "  " + Output.faint(root.note()));
+            branches(root, steps.stream().collect(Collectors.groupingBy(step -> "" + step.from())), "  ", lines);
         }
-        lines.stream().limit(most).forEach(this::plain);
-        return lines.size() <= most ? this : plain("  ... and " + (lines.size() - most) + " more: --json has all");
+        lines.stream().limit(maxLines).forEach(this::plain);
+        return lines.size() <= maxLines ? this : plain("  ... and " + (lines.size() - maxLines) + " more: --json has all");
     }
 
     private static void branches(Step parent, Map<String, List<Step>> children, String indent, List<String> lines) {
-        // A node that was restarted has one name and two paths.
-        List<Step> below = children.getOrDefault(parent.node(), List.of()).stream()
-                .filter(each -> each.hops() > parent.hops())
+        // A restarted node has one name but two paths.
+        List<Step> descendants = children.getOrDefault(parent.node(), List.of()).stream()
+                .filter(step -> step.hops() > parent.hops())
                 .toList();
-        for (int i = 0; i < below.size(); i++) {
-            Step each = below.get(i);
-            boolean last = i == below.size() - 1;
-            lines.add(indent + (last ? "└─ " : "├─ ") + each.node() + "  " + Output.faint(each.remark()));
-            branches(each, children, indent + (last ? "   " : "│  "), lines);
+        for (int i = 0; i < descendants.size(); i++) {
+            Step step = descendants.get(i);
+            boolean last = i == descendants.size() - 1;
+            lines.add(indent + (last ? "└─ " : "├─ ") + step.node() + "  " + Output.faint(step.note()));
+            branches(step, children, indent + (last ? "   " : "│  "), lines);
         }
     }
 
-    /** A drawing by its own script, {@code name.js}, which receives {@code data}. */
+    /** Adds a chart that the resource {@code name.js} draws from {@code data}. */
     public Page script(String name, String heading, Map<String, Object> data) {
-        drawing(name, heading, "").putAll(data);
+        addChart(name, heading, "").putAll(data);
         scripts.append(resource(name + ".js"));
         return this;
     }
 
-    /** Everything but the drawings, for a terminal, with color codes. */
+    /** Returns the terminal form, with color codes and without charts. */
     String text() {
         return text.toString().replaceAll("\n{3,}", "\n\n").stripTrailing() + "\n";
     }
 
     public String html() {
-        String data = JsonMapper.builder().build().writeValueAsString(drawings).replace("<", "\\u003c");
+        String data = JsonMapper.builder().build().writeValueAsString(charts).replace("<", "\\u003c");
         return "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
                 + "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"><title>Grapevine: "
-                + escaped(title) + "</title>\n<style>" + resource(UPLOT + "uPlot.min.css") + resource(THEME)
+                + escapeHtml(title) + "</title>\n<style>" + resource(UPLOT + "uPlot.min.css") + resource(THEME)
                 + resource("report.css")
                 + "</style></head>\n<body>\n" + body
                 + "<footer>Made by Grapevine. This page needs no network.</footer>\n<script>"
@@ -316,49 +315,49 @@ public final class Page {
 
     private Page chart(
             String kind, String heading, String note, String xName, double[] x, String unit, List<Line> lines) {
-        Map<String, Object> drawing = drawing(kind, heading, note);
-        drawing.put("xName", xName);
-        drawing.put("unit", unit);
-        drawing.put("x", x);
+        Map<String, Object> chart = addChart(kind, heading, note);
+        chart.put("xName", xName);
+        chart.put("unit", unit);
+        chart.put("x", x);
         List<Map<String, Object>> series = new ArrayList<>();
         for (Line line : lines) {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("name", line.name());
-            one.put("dashed", line.dashed());
-            if (line.least() != null) one.put("least", line.least());
-            if (line.most() != null) one.put("most", line.most());
+            Map<String, Object> json = new LinkedHashMap<>();
+            json.put("name", line.name());
+            json.put("dashed", line.dashed());
+            if (line.min() != null) json.put("least", line.min());
+            if (line.max() != null) json.put("most", line.max());
             List<@Nullable Double> values = new ArrayList<>(line.values().length);
             for (double value : line.values()) values.add(Double.isNaN(value) ? null : value);
-            one.put("values", values);
-            series.add(one);
+            json.put("values", values);
+            series.add(json);
         }
-        drawing.put("series", series);
+        chart.put("series", series);
         return this;
     }
 
-    private Map<String, Object> drawing(String kind, String heading, String note) {
-        Map<String, Object> drawing = new LinkedHashMap<>();
-        drawing.put("kind", kind);
-        drawing.put("heading", heading);
-        body.append("<section><h2>").append(escaped(heading)).append("</h2>");
-        if (!note.isEmpty()) body.append("<p>").append(escaped(note)).append("</p>");
-        body.append("<div class=\"drawing\" data-number=\"").append(drawings.size());
+    private Map<String, Object> addChart(String kind, String heading, String note) {
+        Map<String, Object> chart = new LinkedHashMap<>();
+        chart.put("kind", kind);
+        chart.put("heading", heading);
+        body.append("<section><h2>").append(escapeHtml(heading)).append("</h2>");
+        if (!note.isEmpty()) body.append("<p>").append(escapeHtml(note)).append("</p>");
+        body.append("<div class=\"drawing\" data-number=\"").append(charts.size());
         body.append("\"></div></section>\n");
-        drawings.add(drawing);
-        return drawing;
+        charts.add(chart);
+        return chart;
     }
 
-    /** A text among the resources, by its full name or from this package. */
+    /** Reads a text resource, by absolute name or relative to this package. */
     public static String resource(String name) {
         try (InputStream in = Page.class.getResourceAsStream(name)) {
-            if (in == null) throw new IllegalStateException("the program lacks " + name);
+            if (in == null) throw new IllegalStateException("missing resource " + name);
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    static String escaped(String text) {
+    static String escapeHtml(String text) {
         return text.replace("&", "&amp;")
                 .replace("<", "&lt;")
                 .replace(">", "&gt;")

@@ -6,41 +6,41 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** A progress bar on a terminal. Elsewhere it prints nothing. */
+/** A progress bar on a terminal. Prints nothing elsewhere. */
 public final class Progress implements AutoCloseable {
-    private static final int WIDEST = 78;
+    private static final int MAX_WIDTH = 78;
     private static final int REFRESH_MILLIS = 50;
 
     private final Screen screen;
     private final @Nullable ProgressBar bar;
 
-    Progress(Screen screen, String task, long most) {
+    Progress(Screen screen, String task, long total) {
         this.screen = screen;
-        this.bar = screen.hasBar() && most > 0
+        this.bar = screen.hasBar() && total > 0
                 ? new ProgressBarBuilder()
                         .setTaskName(task)
-                        .setInitialMax(most)
+                        .setInitialMax(total)
                         .setStyle(ProgressBarStyle.UNICODE_BLOCK)
                         .setUpdateIntervalMillis(REFRESH_MILLIS)
                         .setConsumer(
-                                new DelegatingProgressBarConsumer(screen::bar, Math.min(WIDEST, Screen.width() - 1)))
+                                new DelegatingProgressBarConsumer(screen::bar, Math.min(MAX_WIDTH, Screen.width() - 1)))
                         .build()
                 : null;
     }
 
-    /** Sets the amount of finished work. */
-    public void at(long done) {
+    /** Sets the amount of completed work. */
+    public void stepTo(long done) {
         if (bar != null) bar.stepTo(done);
     }
 
-    /** Counts one more finished step. */
+    /** Counts one more completed step. */
     public void step() {
         if (bar != null) bar.step();
     }
 
-    /** Shows a remark behind the bar. */
-    public void note(String remark) {
-        if (bar != null) bar.setExtraMessage(" " + remark);
+    /** Shows a message after the bar. */
+    public void note(String message) {
+        if (bar != null) bar.setExtraMessage(" " + message);
     }
 
     /** Removes the bar. */

@@ -9,31 +9,31 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Prints lines on standard output and a bar on standard error, so that both can share one terminal. */
+/** Interleaves lines on stdout with a progress bar on stderr, which may share one terminal. */
 final class Screen {
-    private static final int USUAL_WIDTH = 80;
+    private static final int DEFAULT_WIDTH = 80;
     private static final String CLEAR_LINE = "\r\u001b[K";
 
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean bar;
-    private String shown = "";
+    private String currentBar = "";
 
     Screen(PrintWriter out, PrintWriter err, boolean bar) {
         this.out = out;
         this.err = err;
         this.bar = bar;
-        // Ctrl-C must not leave half a bar before the prompt.
+        // Do not leave a partial bar in front of the prompt after Ctrl-C.
         if (bar) Runtime.getRuntime().addShutdownHook(new Thread(() -> bar("")));
     }
 
-    /** Whether file descriptor 1 (standard output) or 2 (standard error) of this process is a terminal. */
+    /** Returns whether file descriptor 1 (stdout) or 2 (stderr) is a terminal. */
     static boolean isTerminal(int descriptor) {
         try {
-            // JDK 21 only says whether input and output both are terminals; the system knows each.
+            // System.console() only tells whether both stdin and stdout are terminals.
             Path target = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor));
             return target.startsWith("/dev/pts") || target.toString().startsWith("/dev/tty");
-        } catch (IOException | InvalidPathException | UnsupportedOperationException unknown) {
+        } catch (IOException | InvalidPathException | UnsupportedOperationException e) {
             return System.console() != null;
         }
     }
@@ -42,7 +42,7 @@ final class Screen {
         return bar;
     }
 
-    /** Columns of this process's terminal; {@value #USUAL_WIDTH} if unknown. */
+    /** Returns the terminal's width in columns, or {@value #DEFAULT_WIDTH} if unknown. */
     static int width() {
         try {
             Process stty = new ProcessBuilder("stty", "size")
@@ -51,38 +51,38 @@ final class Screen {
                     .start();
             if (!stty.waitFor(1, TimeUnit.SECONDS)) {
                 stty.destroyForcibly();
-                return USUAL_WIDTH;
+                return DEFAULT_WIDTH;
             }
             String[] rowsAndColumns = new String(stty.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
                     .strip()
                     .split(" ");
             int columns = rowsAndColumns.length == 2 ? Integer.parseInt(rowsAndColumns[1]) : 0;
-            return columns > 0 ? columns : USUAL_WIDTH;
-        } catch (IOException | NumberFormatException unknown) {
-            return USUAL_WIDTH;
-        } catch (InterruptedException stop) {
+            return columns > 0 ? columns : DEFAULT_WIDTH;
+        } catch (IOException | NumberFormatException e) {
+            return DEFAULT_WIDTH;
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return USUAL_WIDTH;
+            return DEFAULT_WIDTH;
         }
     }
 
     synchronized void line(String text) {
-        if (bar && !shown.isEmpty()) {
+        if (bar && !currentBar.isEmpty()) {
             err.print(CLEAR_LINE);
             err.flush();
         }
         out.println(text);
         out.flush();
-        if (bar && !shown.isEmpty()) {
-            err.print(shown);
+        if (bar && !currentBar.isEmpty()) {
+            err.print(currentBar);
             err.flush();
         }
     }
 
-    /** Shows a bar in place of the one before; empty removes it. */
+    /** Replaces the progress bar; an empty string removes it. */
     synchronized void bar(String text) {
         if (!bar) return;
-        shown = text;
+        currentBar = text;
         err.print(CLEAR_LINE + text);
         err.flush();
     }

@@ -24,14 +24,14 @@ final class ClusterPage {
     }
 
     static Page of(ClusterReplay replay, ClusterResult result) {
-        Page page = new Page("Cluster " + result.cluster() + " at " + Numbers.text(result.seconds()) + " s of "
-                + Numbers.text(result.endSeconds()) + " s, from "
+        Page page = new Page("Cluster " + result.cluster() + " at " + Numbers.format(result.seconds()) + " s of "
+                + Numbers.format(result.endSeconds()) + " s, from "
                 + result.nodes().size() + " recordings");
         Double uncertainty = result.uncertaintyMillis();
         page.text(result.matched() + " of " + result.datagrams() + " datagrams were found at both ends; "
                 + (uncertainty == null
                         ? "a node that exchanged none goes by its wall clock."
-                        : "times of different nodes are off by at most " + Numbers.text(uncertainty) + " ms."));
+                        : "times of different nodes are off by at most " + Numbers.format(uncertainty) + " ms."));
         for (ClusterResult.NodeLine node : result.nodes())
             if (!node.problem().isEmpty()) page.text(node.name() + " " + node.problem());
         ClusterPage text = new ClusterPage(page);
@@ -42,7 +42,7 @@ final class ClusterPage {
         if (result.rumors().size() > MOST_RUMORS)
             page.plain("... and " + (result.rumors().size() - MOST_RUMORS) + " more rumors: --json has all");
         page.script("cluster", "The cluster over time", data(replay, result));
-        return page.verdict(
+        return page.outcome(
                 result.verdict().equals("same"),
                 switch (result.verdict()) {
                     case "same" -> "Every node did the same again, byte for byte.";
@@ -57,7 +57,7 @@ final class ClusterPage {
                 .mapToInt(node -> node.name().length())
                 .max()
                 .orElse(0);
-        page.plain("\n" + Output.strong("Who believes what of whom")
+        page.plain("\n" + Output.bold("Who believes what of whom")
                 + ": A alive, s suspect, F failed, L left, . unknown");
         for (ClusterResult.NodeLine node : result.nodes()) {
             StringBuilder line = new StringBuilder(
@@ -67,11 +67,11 @@ final class ClusterPage {
                 for (String status : view.subList(0, shown)) line.append(' ').append(letter(status));
             else if (node.state().equals("stopped"))
                 line.append(" stopped at ")
-                        .append(Numbers.text(node.endSeconds()))
+                        .append(Numbers.format(node.endSeconds()))
                         .append(" s");
             else
                 line.append(" starts at ")
-                        .append(Numbers.text(node.startSeconds()))
+                        .append(Numbers.format(node.startSeconds()))
                         .append(" s");
             page.plain(line.toString());
         }
@@ -83,7 +83,7 @@ final class ClusterPage {
         return switch (status) {
             case "alive" -> "A";
             case "suspect" -> "s";
-            case "failed" -> Output.bad("F");
+            case "failed" -> Output.red("F");
             case "left" -> "L";
             default -> ".";
         };
@@ -92,18 +92,18 @@ final class ClusterPage {
     private void rumor(ClusterResult.RumorLine rumor, int nodes) {
         List<ClusterResult.HeardLine> heard = rumor.heard();
         double began = heard.getFirst().seconds();
-        page.plain("\n" + Output.strong("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
+        page.plain("\n" + Output.bold("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
                 + " bytes: at "
                 + heard.size() + " of " + nodes + " nodes within "
                 + Numbers.millis(1e3 * (heard.getLast().seconds() - began)));
-        page.paths(
+        page.propagationTree(
                 heard.stream()
                         .map(each -> new Page.Step(
                                 each.node(),
                                 each.from(),
                                 each.hops(),
                                 each.from() == null
-                                        ? "at " + Numbers.text(each.seconds()) + " s"
+                                        ? "at " + Numbers.format(each.seconds()) + " s"
                                         : "+" + Numbers.millis(1e3 * (each.seconds() - began))))
                         .toList(),
                 MOST_HEARD);

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.replay;
 
 import dev.grapevine.cli.ExitCode;
-import dev.grapevine.cli.output.Keys;
+import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.recording.KeyFinder;
@@ -51,7 +51,7 @@ public final class ReplayCommand implements Callable<Integer> {
     @Option(
             names = "--until",
             paramLabel = "TIME",
-            converter = Numbers.Seconds.class,
+            converter = Numbers.SecondsConverter.class,
             description = "Stop at this time of the node or cluster.")
     private @Nullable Double until;
 
@@ -65,25 +65,25 @@ public final class ReplayCommand implements Callable<Integer> {
     private boolean list;
 
     @Mixin
-    private Keys keys = new Keys();
+    private KeyOptions keys = new KeyOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException {
-        if (until != null && !(until >= 0)) throw output.wrong("--until must be 0 or more seconds, not " + until);
-        if (list && output.isJson()) throw output.wrong("--list prints lines for people: leave out --json");
+        if (until != null && !(until >= 0)) throw output.usageError("--until must be 0 or more seconds, not " + until);
+        if (list && output.isJson()) throw output.usageError("--list prints lines for people: leave out --json");
         long untilNanos = until == null ? Long.MAX_VALUE - 1 : (long) Math.min(until * 1e9, 9e18);
         try {
-            KeyFinder finder = KeyFinder.among(keys.all(output));
+            KeyFinder finder = KeyFinder.among(keys.load(output));
             boolean several =
                     Files.isDirectory(recording) && Recording.find(recording).size() > 1;
             return several ? cluster(finder, untilNanos) : node(finder, untilNanos);
         } catch (MissingKeyException missing) {
-            throw output.wrong(missing.getMessage() + " (give it with --key-file)");
+            throw output.usageError(missing.getMessage() + " (give it with --key-file)");
         } catch (RecordingException bad) {
-            throw output.wrong(bad.getMessage());
+            throw output.usageError(bad.getMessage());
         }
     }
 
@@ -92,14 +92,14 @@ public final class ReplayCommand implements Callable<Integer> {
         boolean good = result.verdict().equals("same") || result.verdict().equals("stopped");
         int code = output.show(result, ReplayPage.of(result), good);
         if (breakAt == null || result.brokeAt() != null) return code;
-        output.complain("no event called " + breakAt + " happened; these did: "
+        output.printError("no event called " + breakAt + " happened; these did: "
                 + result.events().keySet());
         return ExitCode.FAILED;
     }
 
     private int cluster(KeyFinder finder, long untilNanos) throws IOException {
         if (breakAt != null || list)
-            throw output.wrong("--break and --list are for one node, such as "
+            throw output.usageError("--break and --list are for one node, such as "
                     + Recording.find(recording).getFirst());
         ClusterReplay replay = ClusterReplay.of(recording, finder);
         ClusterResult result = ClusterResult.at(replay, Math.min(untilNanos, replay.endNanos()));

@@ -19,7 +19,7 @@ final class ReplayPage {
         figures.put(
                 "inputs",
                 (replayed ? result.inputs() + " replayed" : sum(result.kinds()) + " read") + " in "
-                        + Numbers.text(result.seconds()) + " s" + counts(result.kinds()));
+                        + Numbers.format(result.seconds()) + " s" + counts(result.kinds()));
         if (replayed) figures.put("effects", sum(result.effects()) + counts(result.effects()));
         figures.put("events", sum(result.events()) + counts(result.events()));
         if (replayed) figures.put("replayed", "in " + Numbers.millis(result.wallMillis()));
@@ -27,7 +27,7 @@ final class ReplayPage {
         if (difference != null) {
             figures.put(
                     "input",
-                    "#" + difference.input() + " at " + Numbers.text(difference.seconds()) + " s: "
+                    "#" + difference.input() + " at " + Numbers.format(difference.seconds()) + " s: "
                             + difference.given());
             figures.put("differs", difference.what());
             figures.put("place", difference.place());
@@ -43,13 +43,13 @@ final class ReplayPage {
         if (broke != null)
             figures.put(
                     "stopped",
-                    "at input #" + broke.input() + ", " + Numbers.text(broke.seconds()) + " s: " + broke.sentence());
-        page.figures(figures);
+                    "at input #" + broke.input() + ", " + Numbers.format(broke.seconds()) + " s: " + broke.sentence());
+        page.summary(figures);
         if (broke != null) broke.why().forEach(page::text);
         page.table(
                 replayed
-                        ? "Members as " + result.node() + " saw them at " + Numbers.text(result.seconds()) + " s"
-                        : "What " + result.node() + " recorded about members until " + Numbers.text(result.seconds())
+                        ? "Members as " + result.node() + " saw them at " + Numbers.format(result.seconds()) + " s"
+                        : "What " + result.node() + " recorded about members until " + Numbers.format(result.seconds())
                                 + " s",
                 List.of("name", "status", "address", "incarnation", "why"),
                 result.members().stream()
@@ -61,7 +61,7 @@ final class ReplayPage {
                                 each.note()))
                         .toList());
         boolean good = result.verdict().equals("same") || result.verdict().equals("stopped");
-        return page.verdict(good, verdict(result));
+        return page.outcome(good, verdict(result));
     }
 
     private static String verdict(ReplayResult result) {
@@ -85,7 +85,7 @@ final class ReplayPage {
                 ? ""
                 : counts.entrySet().stream()
                         .map(each -> each.getValue() + " "
-                                + Page.words(each.getKey()).strip())
+                                + Page.label(each.getKey()).strip())
                         .collect(Collectors.joining(", ", ": ", ""));
     }
 }

@@ -49,7 +49,7 @@ public final class AdviseCommand implements Callable<Integer> {
     @Option(
             names = "--budget",
             paramLabel = "RATE",
-            converter = Numbers.Rate.class,
+            converter = Numbers.RateConverter.class,
             description = "What a node may send, such as 2KB/s, without your own messages.")
     private @Nullable Integer budget;
 
@@ -73,8 +73,8 @@ public final class AdviseCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        output.within("--nodes", nodes, 1, 1e6);
-        output.within("--loss", loss, 0, 1);
+        output.checkRange("--nodes", nodes, 1, 1e6);
+        output.checkRange("--loss", loss, 0, 1);
         List<Point> all = Table.shipped(TABLE);
         Map<String, String> nearest = all.stream()
                 .map(Point::conditions)
@@ -108,7 +108,7 @@ public final class AdviseCommand implements Callable<Integer> {
     private Map<String, String> asked() {
         return Map.of(
                 "nodes", Integer.toString(Math.max(nodes, 10)),
-                "network.loss", Numbers.text(loss),
+                "network.loss", Numbers.format(loss),
                 "let.pause", Math.max(1, pauses.toMillis()) + "ms");
     }
 
@@ -123,10 +123,10 @@ public final class AdviseCommand implements Callable<Integer> {
         double distance = 0;
         double[][] pairs = {
             {nodes, Double.parseDouble(conditions.getOrDefault("nodes", "0"))},
-            {loss * 1000, new Numbers.Share().convert(conditions.getOrDefault("network.loss", "0")) * 1000},
+            {loss * 1000, new Numbers.FractionConverter().convert(conditions.getOrDefault("network.loss", "0")) * 1000},
             {
                 pauses.toMillis(),
-                new Numbers.Time()
+                new Numbers.DurationConverter()
                         .convert(conditions.getOrDefault("let.pause", "1ms"))
                         .toMillis()
             }
@@ -146,18 +146,18 @@ public final class AdviseCommand implements Callable<Integer> {
     private Page page(Result result, @Nullable Point best, List<Point> points) {
         Page page = new Page("A profile for " + Numbers.count(nodes, "node"));
         if (!result.covered())
-            page.verdict(
+            page.outcome(
                     false, "The table has no cluster as hard as yours. This is the closest, but yours may do worse.");
         else if (best == null && budget != null) {
             Point cheapest = points.stream()
                     .min(Comparator.comparingDouble(point -> point.mean(1)))
                     .orElseThrow();
-            page.verdict(
+            page.outcome(
                     false,
                     "No profile keeps the budget of " + Numbers.count(budget, "byte") + " a second. The cheapest is "
                             + profile(cheapest) + ", with " + SweepPage.text(cheapest, 1) + ".");
         } else if (best != null)
-            page.verdict(
+            page.outcome(
                     true,
                     "Use the profile " + profile(best) + (best.isDefault() ? ", the default" : "")
                             + ": all nodes know of a crash after about " + SweepPage.text(best, 0)
@@ -180,6 +180,6 @@ public final class AdviseCommand implements Callable<Integer> {
                     + profile(best).toUpperCase(Locale.ROOT) + ")");
         page.text("Measured in one data centre with " + Point.words(result.measuredWith())
                 + ". Five nodes crash within 20 s, and 2 % of all pause once.");
-        return result.covered() ? page.again(result.again()) : page.text("Simulate yours: " + result.again());
+        return result.covered() ? page.reproduceWith(result.again()) : page.text("Simulate yours: " + result.again());
     }
 }

@@ -76,10 +76,10 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (only != null && !PARTS.contains(only))
-            throw output.wrong("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
-        for (double share : crash) output.within("--crash", share, 0.01, 0.99);
+            throw output.usageError("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
+        for (double share : crash) output.checkRange("--crash", share, 0.01, 0.99);
         long seed = output.seed(1);
-        BroadcastStudy study = output.checked(() -> new BroadcastStudy(nodes, messages, seed));
+        BroadcastStudy study = output.validated(() -> new BroadcastStudy(nodes, messages, seed));
         Result result;
         try (Progress progress = output.progress("figures", WAYS + crash.length + 2)) {
             result = new Result(
@@ -163,7 +163,7 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
     }
 
     private Page page(Result result) {
-        Page page = new Page("Ways to broadcast among " + Numbers.text(nodes) + " nodes, seed " + result.seed());
+        Page page = new Page("Ways to broadcast among " + Numbers.format(nodes) + " nodes, seed " + result.seed());
         if (result.ways() != null) page.records("Ways, beside what was published for 10,000 nodes", result.ways());
         if (result.crashes() != null) {
             page.records("Share of the survivors that receive a message after a crash", result.crashes());
@@ -177,7 +177,7 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
         if (result.partitionHealSeconds() != null)
             page.text(
                     "Halves of " + Math.min(nodes, PARTITION_NODES) + " nodes published while apart for 30 s: all have"
-                            + " everything " + Numbers.text(result.partitionHealSeconds()) + " s after the heal.");
+                            + " everything " + Numbers.format(result.partitionHealSeconds()) + " s after the heal.");
         if (result.storm() != null) page.records("A storm of messages, in order", List.of(result.storm()));
         if (result.views() != null)
             page.text("HyParView, 90 % stop at once. A flood reaches these shares of the survivors, at once, after the"
@@ -185,9 +185,9 @@ public final class BroadcastStudyCommand implements Callable<Integer> {
                     + String.join(
                             ", ",
                             Arrays.stream(result.views())
-                                    .mapToObj(Numbers::text)
+                                    .mapToObj(Numbers::format)
                                     .toList()));
-        for (String one : missed) page.verdict(false, "MISSED " + one);
-        return missed.isEmpty() ? page.verdict(true, "Every figure is as expected.") : page;
+        for (String one : missed) page.outcome(false, "MISSED " + one);
+        return missed.isEmpty() ? page.outcome(true, "Every figure is as expected.") : page;
     }
 }

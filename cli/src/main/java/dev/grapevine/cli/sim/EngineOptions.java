@@ -32,16 +32,16 @@ final class EngineOptions {
         if (seconds < 90) return Math.round(seconds) + " seconds";
         if (seconds < 90 * 60) return Math.round(seconds / 60) + " minutes";
         if (seconds < 48 * 3600) return Math.round(seconds / 3600) + " hours";
-        return Numbers.text(Math.round(seconds / 86_400)) + " days";
+        return Numbers.format(Math.round(seconds / 86_400)) + " days";
     }
 
     Engine open(Output output) {
-        output.within("--threads", threads, 1, 1024);
+        output.checkRange("--threads", threads, 1, 1024);
         if (spark == null) return new Threads(threads);
         try {
             return new Spark(spark);
         } catch (NoClassDefFoundError absent) {
-            throw output.wrong("--spark needs Spark 4.3 here too: set SPARK_HOME, or run scripts/spark for a trial");
+            throw output.usageError("--spark needs Spark 4.3 here too: set SPARK_HOME, or run scripts/spark for a trial");
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.sim;
 
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
@@ -55,31 +55,31 @@ public final class HuntCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
-        output.within("--seeds", seeds, 1, 1e15);
-        output.within("--threads", engines.threads, 1, 1024);
+        output.checkRange("--seeds", seeds, 1, 1e15);
+        output.checkRange("--threads", engines.threads, 1, 1024);
         AtomicLong done = new AtomicLong();
         long began = System.nanoTime();
-        try (Interruption interruption = new Interruption()) {
+        try (InterruptHandler interruption = new InterruptHandler()) {
             Hunt.Found found;
             try (Progress progress = output.progress("seeds", seeds)) {
-                found = hunt(interruption.asked(), count -> progress.at(done.accumulateAndGet(count, Math::max)));
+                found = hunt(interruption.cancelled(), count -> progress.stepTo(done.accumulateAndGet(count, Math::max)));
             } catch (ScenarioException wrong) {
-                throw output.wrong(wrong.getMessage());
+                throw output.usageError(wrong.getMessage());
             }
             double seconds = (System.nanoTime() - began) / 1e9;
-            boolean whole = !interruption.asked().get();
-            Page page = new Page(Numbers.text(done.get()) + " seeds in " + Numbers.text(seconds) + " s");
+            boolean whole = !interruption.cancelled().get();
+            Page page = new Page(Numbers.format(done.get()) + " seeds in " + Numbers.format(seconds) + " s");
             if (found == null) {
-                page.verdict(whole, whole ? "No rule was broken." : "Stopped; no rule was broken so far.");
+                page.outcome(whole, whole ? "No rule was broken." : "Stopped; no rule was broken so far.");
                 return output.show(new Result(done.get(), seconds, whole, null, null, null), page, whole);
             }
             page.text("Seed " + found.seed() + " breaks a rule; made small in " + found.tries() + " runs:");
             List<String> breaches =
                     found.outcome().breaches().stream().map(Breach::toString).toList();
-            breaches.forEach(breach -> page.verdict(false, "BROKEN " + breach));
+            breaches.forEach(breach -> page.outcome(false, "BROKEN " + breach));
             String replay = ScenarioOptions.replay(options.scenario, found.seed(), found.settings());
             Result result = new Result(done.get(), seconds, whole, found.seed(), breaches, replay);
-            return output.show(result, page.again(replay), false);
+            return output.show(result, page.reproduceWith(replay), false);
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.grapevine.cli.sim;
 
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.sim.scenario.Breach;
@@ -55,14 +55,14 @@ public final class RunCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         long seed = output.seed(1);
-        Scenario scenario = output.checked(() -> Scenario.read(options.scenario, seed, options.settings()));
+        Scenario scenario = output.validated(() -> Scenario.read(options.scenario, seed, options.settings()));
         ScenarioRun run = new ScenarioRun(scenario);
-        Chronicle chronicle = output.isReported() ? run.chronicle() : null;
+        Chronicle chronicle = output.hasReport() ? run.chronicle() : null;
         long began = System.nanoTime();
-        try (Interruption interruption = new Interruption()) {
+        try (InterruptHandler interruption = new InterruptHandler()) {
             try (Progress progress = output.progress("simulated ms", scenario.durationNanos() / 1_000_000)) {
-                while (!interruption.asked().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
-                    progress.at(run.nowNanos() / 1_000_000);
+                while (!interruption.cancelled().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
+                    progress.stepTo(run.nowNanos() / 1_000_000);
             }
             Outcome outcome = run.finish();
             double wallSeconds = (System.nanoTime() - began) / 1e9;

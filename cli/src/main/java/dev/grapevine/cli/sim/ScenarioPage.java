@@ -50,10 +50,10 @@ final class ScenarioPage {
 
     /** @param chronicle null without drawings */
     static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Chronicle chronicle) {
-        Page page = new Page(result.scenario() + ": " + Numbers.text(result.nodes()) + " nodes, seed " + result.seed());
-        page.text(Numbers.text(result.simulatedSeconds()) + " s simulated in " + Numbers.text(result.wallSeconds())
-                + " s: " + Numbers.text(result.simulatedSeconds() / result.wallSeconds()) + " times real time, "
-                + Numbers.text(result.eventsPerSecond()) + " events a second");
+        Page page = new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
+        page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds())
+                + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, "
+                + Numbers.format(result.eventsPerSecond()) + " events a second");
         tables(page, result);
         if (chronicle != null) {
             story(page, chronicle.story(), run.scenario());
@@ -67,11 +67,11 @@ final class ScenarioPage {
             load(page, chronicle);
             seconds(page, chronicle);
         }
-        if (!result.whole()) page.verdict(false, "Stopped early: the figures end there.");
+        if (!result.whole()) page.outcome(false, "Stopped early: the figures end there.");
         if (result.breaches().isEmpty())
-            page.verdict(true, result.whole() ? "Everything held." : "No rule was broken.");
-        for (String breach : result.breaches()) page.verdict(false, "BROKEN " + breach);
-        return page.again(result.replay());
+            page.outcome(true, result.whole() ? "Everything held." : "No rule was broken.");
+        for (String breach : result.breaches()) page.outcome(false, "BROKEN " + breach);
+        return page.reproduceWith(result.replay());
     }
 
     private static void tables(Page page, RunCommand.Result result) {
@@ -87,7 +87,7 @@ final class ScenarioPage {
             else if (map.isEmpty() || Integer.valueOf(0).equals(map.get("count"))) return;
             else if (map.containsKey("p999")) times.add(row(name, map));
             else if (map.containsKey("mean")) rates.add(row(name, map));
-            else map.forEach((kind, count) -> counts.add(List.of(String.valueOf(kind), Numbers.text(count))));
+            else map.forEach((kind, count) -> counts.add(List.of(String.valueOf(kind), Numbers.format(count))));
         });
         others.put("hash of the trace", result.hash());
         page.table("Seconds until", List.of("", "count", "median", "99 %", "99.9 %", "most"), times);
@@ -102,19 +102,19 @@ final class ScenarioPage {
                         "bytes held by a node",
                         "by the largest"),
                 days);
-        page.figures(others);
+        page.summary(others);
     }
 
     private static List<String> texts(Object row) {
-        return ((List<?>) row).stream().map(Numbers::text).toList();
+        return ((List<?>) row).stream().map(Numbers::format).toList();
     }
 
     private static String words(String name) {
-        return WORDS.getOrDefault(name, Page.words(name));
+        return WORDS.getOrDefault(name, Page.label(name));
     }
 
     private static List<String> row(String name, Map<?, ?> map) {
-        return Stream.concat(Stream.of(words(name)), map.values().stream().map(Numbers::text))
+        return Stream.concat(Stream.of(words(name)), map.values().stream().map(Numbers::format))
                 .toList();
     }
 
@@ -153,7 +153,7 @@ final class ScenarioPage {
                 List.of(
                         new Page.Line("simulated", ours, false),
                         new Page.Line("plain push in theory", inTheory, true)));
-        page.spread(
+        page.propagationChart(
                 "Spread",
                 "How nodes learned " + story.title()
                         + ". Each ring is one hop further from the source; nodes that found out by themselves are on"

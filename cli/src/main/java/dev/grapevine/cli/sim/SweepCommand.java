@@ -1,6 +1,6 @@
 package dev.grapevine.cli.sim;
 
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
@@ -93,33 +93,33 @@ public final class SweepCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Sweep sweep = output.checked(() -> Sweep.read(source));
+        Sweep sweep = output.validated(() -> Sweep.read(source));
         Path file = table != null ? table : Path.of(source.replaceFirst("\\.conf$", "") + SUFFIX);
-        double expected = output.checked(sweep::seconds);
+        double expected = output.validated(sweep::seconds);
         if (sweep.size() > most)
-            throw output.wrong("%s has %s, which would take about %s: vary less, or allow it with --at-most %d"
+            throw output.usageError("%s has %s, which would take about %s: vary less, or allow it with --at-most %d"
                     .formatted(source, Numbers.count(sweep.size(), "run"), engines.time(expected), sweep.size()));
-        output.checked(() -> {
+        output.validated(() -> {
             sweep.check();
             return true;
         });
         Table results = open(sweep, file);
         List<Long> missing = results.missing();
         long began = System.nanoTime();
-        try (Interruption interruption = new Interruption()) {
+        try (InterruptHandler interruption = new InterruptHandler()) {
             double left = missing.stream()
                     .mapToDouble(run -> sweep.run(run).seconds())
                     .sum();
             if (!missing.isEmpty())
-                output.complain("%s of %s to do, about %s"
+                output.printError("%s of %s to do, about %s"
                         .formatted(
-                                Numbers.text(missing.size()), Numbers.count(sweep.size(), "run"), engines.time(left)));
+                                Numbers.format(missing.size()), Numbers.count(sweep.size(), "run"), engines.time(left)));
             try (Engine engine = engines.open(output);
                     Progress progress = output.progress("sweep", Math.round(left * 1000))) {
                 double[] done = {0, 0};
-                results.fill(engine, interruption.asked()::get, seconds -> {
+                results.fill(engine, interruption.cancelled()::get, seconds -> {
                     progress.note(Math.round(++done[0]) + " of " + missing.size() + " runs");
-                    progress.at(Math.round((done[1] += seconds) * 1000));
+                    progress.stepTo(Math.round((done[1] += seconds) * 1000));
                 });
             }
             List<Point> points = results.points();
@@ -144,7 +144,7 @@ public final class SweepCommand implements Callable<Integer> {
         try {
             return new Table(sweep, file);
         } catch (IllegalArgumentException other) {
-            throw output.wrong(other.getMessage());
+            throw output.usageError(other.getMessage());
         }
     }
 }

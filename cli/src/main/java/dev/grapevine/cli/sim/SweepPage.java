@@ -80,7 +80,7 @@ final class SweepPage {
     }
 
     static String words(String measure) {
-        return WORDS.getOrDefault(measure, Page.words(measure).replace('.', ' '));
+        return WORDS.getOrDefault(measure, Page.label(measure).replace('.', ' '));
     }
 
     /** The mean of the measure with this number. */
@@ -90,15 +90,15 @@ final class SweepPage {
 
     private static String text(Point.@Nullable Spread all) {
         if (all == null || !Double.isFinite(all.mean())) return "never";
-        return Numbers.text(all.mean() >= 100 ? Math.rint(all.mean()) : Math.rint(all.mean() * 100) / 100);
+        return Numbers.format(all.mean() >= 100 ? Math.rint(all.mean()) : Math.rint(all.mean() * 100) / 100);
     }
 
     Page page(SweepCommand.Result result) {
         Page page = new Page("Sweep of " + sweep.scenario() + ": "
                 + Numbers.count(result.points().size(), "combination") + ", " + Numbers.count(result.done(), "run"));
-        if (!result.whole()) page.verdict(false, "Stopped early: the same command does the rest.");
+        if (!result.whole()) page.outcome(false, "Stopped early: the same command does the rest.");
         for (String sentence : advice)
-            page.verdict(true, sentence.substring(0, 1).toUpperCase(java.util.Locale.ROOT) + sentence.substring(1));
+            page.outcome(true, sentence.substring(0, 1).toUpperCase(java.util.Locale.ROOT) + sentence.substring(1));
         if (!frontier.isEmpty()) draw(page);
         tables(page);
         broken(page);
@@ -132,8 +132,8 @@ final class SweepPage {
     static String spread(Point.Spread all) {
         return all.least() == all.most() || !Double.isFinite(all.mean())
                 ? text(all)
-                : text(all) + " (" + Numbers.text(Math.rint(all.least() * 100) / 100) + " to "
-                        + Numbers.text(Math.rint(all.most() * 100) / 100) + ")";
+                : text(all) + " (" + Numbers.format(Math.rint(all.least() * 100) / 100) + " to "
+                        + Numbers.format(Math.rint(all.most() * 100) / 100) + ")";
     }
 
     private void broken(Page page) {

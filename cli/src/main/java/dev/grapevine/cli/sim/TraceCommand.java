@@ -1,7 +1,7 @@
 package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.ExitCode;
-import dev.grapevine.cli.output.Interruption;
+import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioException;
@@ -37,7 +37,7 @@ public final class TraceCommand implements Callable<Integer> {
     @Option(
             names = "--until",
             paramLabel = "TIME",
-            converter = Numbers.Seconds.class,
+            converter = Numbers.SecondsConverter.class,
             description = "Stop there (default: at the end).")
     private double until = Double.MAX_VALUE;
 
@@ -63,11 +63,11 @@ public final class TraceCommand implements Callable<Integer> {
         ScenarioRun run = new ScenarioRun(scenario);
         run.observe(new Transcript(command.getOut()::println, node));
         long untilNanos = (long) Math.min(until * 1e9, (double) scenario.durationNanos());
-        try (Interruption interruption = new Interruption()) {
-            while (run.nowNanos() < untilNanos && !interruption.asked().get())
+        try (InterruptHandler interruption = new InterruptHandler()) {
+            while (run.nowNanos() < untilNanos && !interruption.cancelled().get())
                 run.runUntilNanos(Math.min(untilNanos, run.nowNanos() + SLICE_NANOS));
             command.getOut().flush();
         }
-        return ExitCode.DONE;
+        return ExitCode.OK;
     }
 }

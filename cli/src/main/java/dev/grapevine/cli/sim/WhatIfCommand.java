@@ -1,7 +1,7 @@
 package dev.grapevine.cli.sim;
 
-import dev.grapevine.cli.output.Interruption;
-import dev.grapevine.cli.output.Keys;
+import dev.grapevine.cli.output.InterruptHandler;
+import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
@@ -54,7 +54,7 @@ public final class WhatIfCommand implements Callable<Integer> {
     private Map<String, String> set = new LinkedHashMap<>();
 
     @Mixin
-    private Keys keys = new Keys();
+    private KeyOptions keys = new KeyOptions();
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
@@ -78,11 +78,11 @@ public final class WhatIfCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         RecordedDay day;
         try {
-            day = ClusterReplay.of(recording, KeyFinder.among(keys.all(output))).day();
+            day = ClusterReplay.of(recording, KeyFinder.among(keys.load(output))).day();
         } catch (MissingKeyException missing) {
-            throw output.wrong(missing.getMessage() + " (give it with --key-file)");
+            throw output.usageError(missing.getMessage() + " (give it with --key-file)");
         } catch (RecordingException bad) {
-            throw output.wrong(bad.getMessage());
+            throw output.usageError(bad.getMessage());
         }
         double times = times(day.nodes());
         Map<String, String> changes = new LinkedHashMap<>();
@@ -95,11 +95,11 @@ public final class WhatIfCommand implements Callable<Integer> {
                 new Run("the recording", day.scenario(times), changes, seed, measures));
         int simulated = 0;
         for (Run run : runs)
-            simulated = output.checked(() -> Scenario.read(run.source(), run.text(), seed, run.settings()))
+            simulated = output.validated(() -> Scenario.read(run.source(), run.text(), seed, run.settings()))
                     .nodes();
         Run.@Nullable Result[] results = new Run.Result[runs.size()];
-        try (Interruption interruption = new Interruption()) {
-            new Threads(runs.size()).run(runs, interruption.asked()::get, (index, result) -> results[index] = result);
+        try (InterruptHandler interruption = new InterruptHandler()) {
+            new Threads(runs.size()).run(runs, interruption.cancelled()::get, (index, result) -> results[index] = result);
             List<Day> days = new ArrayList<>(
                     List.of(Day.of("what happened", new ArrayList<@Nullable Double>(real.values()), "")));
             String[] names = {"the same, simulated", "what if"};
@@ -119,12 +119,12 @@ public final class WhatIfCommand implements Callable<Integer> {
         try {
             double times = nodes.startsWith("x")
                     ? Double.parseDouble(nodes.substring(1))
-                    : new Numbers.Whole().convert(nodes) / (double) recorded;
+                    : new Numbers.IntegerConverter().convert(nodes) / (double) recorded;
             if (times > 0 && times * recorded <= 100_000) return times;
         } catch (NumberFormatException noNumber) {
             // The exception below reports it.
         }
-        throw output.wrong("--nodes is '" + nodes + "': give a number of nodes, or x10 for ten times as many");
+        throw output.usageError("--nodes is '" + nodes + "': give a number of nodes, or x10 for ten times as many");
     }
 
     private static @Nullable Double number(String value) {
@@ -133,7 +133,7 @@ public final class WhatIfCommand implements Callable<Integer> {
 
     private static Page page(Result result, Map<String, String> changes) {
         Page page = new Page("What if: " + Numbers.count(result.nodes(), "recorded node") + ", "
-                + Numbers.text(result.simulatedNodes()) + " simulated");
+                + Numbers.format(result.simulatedNodes()) + " simulated");
         if (!changes.isEmpty()) page.text("With " + Point.words(changes));
         page.records("The same day", result.days());
         if (result.days().stream().anyMatch(day -> day.secondsUntilAllKnewOfACrash() == null))

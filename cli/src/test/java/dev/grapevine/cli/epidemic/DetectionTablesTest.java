@@ -33,7 +33,7 @@ class DetectionTablesTest {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         String[] words = ("sim verify " + options).split(" ");
-        assertThat(Main.run(new PrintWriter(out), new PrintWriter(err), words)).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(Main.run(new PrintWriter(out), new PrintWriter(err), words)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).isEmpty();
         assertThat(err.toString()).isNotEmpty().doesNotContain("Exception");
     }
@@ -43,7 +43,7 @@ class DetectionTablesTest {
         StringWriter out = new StringWriter();
         String[] words = "sim verify --quick --only swim".split(" ");
         assertThat(Main.run(new PrintWriter(out), new PrintWriter(new StringWriter()), words))
-                .isEqualTo(ExitCode.DONE);
+                .isEqualTo(ExitCode.OK);
         assertThat(out.toString()).contains("1.5301", "1.1807", "3 of 3 figures within 4 standard errors");
     }
 }

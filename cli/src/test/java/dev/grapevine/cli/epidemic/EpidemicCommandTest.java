@@ -29,7 +29,7 @@ class EpidemicCommandTest {
     }
 
     private JsonNode json(String options) {
-        assertThat(run(options + " --json")).isEqualTo(ExitCode.DONE);
+        assertThat(run(options + " --json")).isEqualTo(ExitCode.OK);
         assertThat(err.toString()).isEmpty();
         return JsonMapper.builder().build().readTree(out.toString());
     }
@@ -58,7 +58,7 @@ class EpidemicCommandTest {
                 "--rumor blind-coin:1 --overlay regular:4"
             })
     void badInputPrintsOneLineAndExitsWith2(String options) {
-        assertThat(run(options)).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run(options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).isEmpty();
         assertThat(err.toString().strip())
                 .startsWith("grapevine sim epidemic: ")
@@ -102,7 +102,7 @@ class EpidemicCommandTest {
 
     @Test
     void theTableShowsFiguresAndTheory() {
-        assertThat(run("--nodes 1000 --runs 20")).isEqualTo(ExitCode.DONE);
+        assertThat(run("--nodes 1000 --runs 20")).isEqualTo(ExitCode.OK);
         assertThat(out.toString()).contains("9.1511", "§1.3, exact", "share that knows", "█");
     }
 
@@ -110,7 +110,7 @@ class EpidemicCommandTest {
     void theReportNeedsNoNetwork(@TempDir Path folder) throws IOException {
         Path page = folder.resolve("out.html");
         assertThat(run("--nodes 500 --clock poisson --runs 30 --report " + page))
-                .isEqualTo(ExitCode.DONE);
+                .isEqualTo(ExitCode.OK);
         String html = Files.readString(page);
         assertThat(html)
                 .contains("mean field", "\"kind\":\"bars\"", "\"kind\":\"spread\"")

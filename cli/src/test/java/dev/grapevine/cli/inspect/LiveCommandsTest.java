@@ -45,7 +45,7 @@ class LiveCommandsTest {
     }
 
     private static String at(Grapevine node) {
-        return "--at=" + node.address();
+        return "--addr=" + node.address();
     }
 
     @Test
@@ -76,7 +76,7 @@ class LiveCommandsTest {
     @Test
     void topShowsHowFastCountersGrow() {
         try (Grapevine a = node("a").start()) {
-            Ran ran = run("top", at(a), "--times=2", "--every=50ms", "--json");
+            Ran ran = run("top", at(a), "--count=2", "--interval=50ms", "--json");
             assertThat(ran.exit()).describedAs(ran.err()).isZero();
             assertThat(ran.out()).contains("\"members_alive\" : 1");
             assertThat(run("top", at(a), "--once").out()).contains("per second", "members_alive");
@@ -89,7 +89,7 @@ class LiveCommandsTest {
             StringWriter out = new StringWriter();
             Path page = folder.resolve("page.html");
             CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> Main.run(
-                    new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--every=20ms", "--report=" + page));
+                    new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--interval=20ms", "--report=" + page));
             while (!out.toString().contains("changes follow")) Thread.onSpinWait();
             try (Grapevine b = node("b").seeds(a.address().toString()).start()) {
                 while (!out.toString().contains("b alive: its address is " + b.address())) Thread.onSpinWait();
@@ -140,10 +140,10 @@ class LiveCommandsTest {
 
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
-        "--at=127.0.0.1:x, no address like",
-        "--at=:7946, unknown host",
-        "--at=no.such.host.invalid, unknown host",
-        "--at=127.0.0.1:99999, no address like",
+        "--addr=127.0.0.1:x, no address like",
+        "--addr=:7946, unknown host",
+        "--addr=no.such.host.invalid, unknown host",
+        "--addr=127.0.0.1:99999, no address like",
         "--key-file=., cannot read the key file"
     })
     void badInputGetsOneLineAndExitCode2(String option, String reason) {

@@ -27,7 +27,7 @@ class ReportTest {
     void aTableColorsStatesAndLeavesOutEmptyColumns() {
         Page page =
                 new Page("").table("Members", List.of("name", "tags", "status"), List.of(List.of("a", "", "failed")));
-        assertThat(page.text()).contains("name  status", "a     " + Output.bad("failed"));
+        assertThat(page.text()).contains("name  status", "a     " + Output.red("failed"));
         assertThat(page.html()).contains("<td class=\"text failed\">", ".failed,");
     }
 

@@ -27,7 +27,7 @@ class BroadcastStudyCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"--nodes 99", "--messages 0", "--only trees", "--crash 100%", "--crash 0", "--nodes many"})
     void badInputExitsWith2(String options) {
-        assertThat(run(options)).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run(options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).isEmpty();
         assertThat(err.toString()).isNotEmpty();
     }
@@ -35,7 +35,7 @@ class BroadcastStudyCommandTest {
     @Test
     void theDocumentHasEveryPart() {
         assertThat(run("--nodes 200 --messages 3 --crash 50% --only ways --json"))
-                .isEqualTo(ExitCode.DONE);
+                .isEqualTo(ExitCode.OK);
         JsonNode document = JsonMapper.builder().build().readTree(out.toString());
         assertThat(document.get("ways")).hasSize(7);
         assertThat(document.get("missed")).isEmpty();
@@ -44,7 +44,7 @@ class BroadcastStudyCommandTest {
 
     @Test
     void theTableShowsTheCoverageAfterACrash() {
-        assertThat(run("--nodes 200 --crash 50% --only crashes")).isEqualTo(ExitCode.DONE);
+        assertThat(run("--nodes 200 --crash 50% --only crashes")).isEqualTo(ExitCode.OK);
         assertThat(out.toString())
                 .contains("topics at once")
                 .containsPattern("\n +50 +0\\.\\d+ +0\\.\\d+ +1 ")

@@ -70,7 +70,7 @@ class ScenarioCommandTest {
                 "trace swarm --seed 1 --until 0"
             })
     void badInputPrintsOneLineAndExitsWith2(String options) {
-        assertThat(run(options.split(" "))).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run(options.split(" "))).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).isEmpty();
         assertThat(err.toString().lines().findFirst()).isPresent();
         assertThat(err.toString()).doesNotContain("Exception", "\tat ");
@@ -90,7 +90,7 @@ class ScenarioCommandTest {
                 ]
                 expect { joined-within = 5s, converged-within = 8s, false-in-all = 0 }
                 """;
-        assertThat(run("run", file(scenario), "--json")).as(out.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(run("run", file(scenario), "--json")).as(out.toString()).isEqualTo(ExitCode.OK);
         JsonNode document = JsonMapper.builder().build().readTree(out.toString());
         assertThat(document.get("detectionPairsSeconds").get("count").asInt()).isEqualTo(7);
         assertThat(document.get("memberEvents").get("left").asInt()).isPositive();
@@ -107,7 +107,7 @@ class ScenarioCommandTest {
 
     @Test
     void aRunIsOneJsonDocument() throws IOException {
-        assertThat(run("run", file(SMALL), "--seed", "4", "--json")).isEqualTo(ExitCode.DONE);
+        assertThat(run("run", file(SMALL), "--seed", "4", "--json")).isEqualTo(ExitCode.OK);
         JsonNode document = JsonMapper.builder().build().readTree(out.toString());
         assertThat(document.get("seed").asLong()).isEqualTo(4);
         assertThat(document.get("nodes").asInt()).isEqualTo(12);
@@ -170,14 +170,14 @@ class ScenarioCommandTest {
 
     @Test
     void aHuntThatFindsNothingSaysSo() throws IOException {
-        assertThat(run("hunt", file(SMALL), "--seeds", "2")).isEqualTo(ExitCode.DONE);
+        assertThat(run("hunt", file(SMALL), "--seeds", "2")).isEqualTo(ExitCode.OK);
         assertThat(out.toString()).contains("2 seeds", "No rule was broken.");
     }
 
     @Test
     void aTranscriptShowsOneNodeUntilAMoment() throws IOException {
         assertThat(run("trace", file(SMALL), "--seed", "1", "--until", "3", "--node", "2"))
-                .isEqualTo(ExitCode.DONE);
+                .isEqualTo(ExitCode.OK);
         assertThat(out.toString().lines())
                 .isNotEmpty()
                 .allMatch(line -> line.substring(13).startsWith("n2 "))

@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.agent.http.Happened;
+import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.Spread;
 import dev.grapevine.bitcoin.node.BitcoinNode;
@@ -40,7 +40,7 @@ class BitcoinTapTest {
         try (BitcoinNode node = BitcoinNode.start(Network.REGTEST, Address.loopback(0), settings -> settings);
                 BitcoinTap tap = new BitcoinTap(node.address(), Network.REGTEST, false)) {
             gone = node.address();
-            ClusterView quiet = tap.look();
+            InspectionSnapshot quiet = tap.snapshot();
             assertThat(quiet.members()).singleElement().satisfies(each -> {
                 assertThat(each.status()).isEqualTo("alive");
                 assertThat(each.tags()).containsEntry("agent", "/Grapevine:0.1.0/");
@@ -48,14 +48,14 @@ class BitcoinTapTest {
             assertThat(quiet.events()).isEmpty();
             Block block = block();
             node.command(new BitcoinCommand.SendBlock(block)).join();
-            ClusterView view = quiet;
-            while (view.events().isEmpty()) view = tap.look();
+            InspectionSnapshot view = quiet;
+            while (view.events().isEmpty()) view = tap.snapshot();
             assertThat(view.events()).singleElement().satisfies(each -> {
                 assertThat(each.kind()).isEqualTo("block");
                 assertThat(each.subject()).isEqualTo(block.header().hash().toString());
                 assertThat(each.evidence()).singleElement().asString().contains(node.address() + " announced it");
             });
-            Happened first = view.events().getFirst();
+            ClusterEvent first = view.events().getFirst();
             long later = Instant.parse(first.time()).toEpochMilli() + 1;
             List<Spread.Heard> heard = List.of(new Spread.Heard(node.address(), Spread.Form.INV, 0));
             Spread again = new Spread(block.header().hash(), true, 0, later, heard, 0, null, List.of(), "");
@@ -64,7 +64,7 @@ class BitcoinTapTest {
                     .isEqualTo(first.time());
         }
         try (BitcoinTap tap = new BitcoinTap(gone, Network.REGTEST, false)) {
-            assertThatThrownBy(tap::look).hasMessageContaining(gone + " does not answer: nobody listens there");
+            assertThatThrownBy(tap::snapshot).hasMessageContaining(gone + " does not answer: nobody listens there");
         }
     }
 }

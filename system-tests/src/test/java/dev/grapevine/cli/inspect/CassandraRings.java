@@ -206,7 +206,7 @@ class CassandraRings {
             await(
                     "the upgraded node is up",
                     () -> allUp(observer.look(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
-            say(CassandraTap.view("", observer.look(), List.of()).remarks());
+            say(CassandraTap.view("", observer.look(), List.of()).warnings());
             assertNoTrace(observer.address());
         }
     }

@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.agent.http.View;
+import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.Main;
 import dev.grapevine.core.Address;
 import java.io.BufferedReader;
@@ -36,7 +36,7 @@ class OddAnswersTest {
             answer(odd, line("b", odd, slots));
             assertThat(look(first).views())
                     .filteredOn(each -> !each.error().isEmpty())
-                    .flatExtracting(View::members)
+                    .flatExtracting(MemberView::members)
                     .containsExactly(name(odd));
         }
     }
@@ -48,12 +48,12 @@ class OddAnswersTest {
             String both = line("a", first, "0-16382") + line("b", other, "16383");
             answer(first, both);
             answer(other, both + "c 127.0.0.1:1@1 master,fail - 0 0 1 disconnected\n");
-            assertThat(look(first).opinionsOf("127.0.0.1:1"))
+            assertThat(look(first).reportsOn("127.0.0.1:1"))
                     .containsExactly("failed in the view of " + name(other), "unknown in the view of " + name(first));
         }
     }
 
-    private static ClusterView look(ServerSocket first) throws Exception {
+    private static InspectionSnapshot look(ServerSocket first) throws Exception {
         return new RedisTap(DefaultJedisClientConfig.builder()
                         .autoNegotiateProtocol(false)
                         .build())

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.View;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import dev.grapevine.cli.inspect.RedisTap.Line;
 import dev.grapevine.core.Address;
 import java.io.IOException;
@@ -40,9 +40,9 @@ class RedisTapTest {
 
     RedisTapTest() throws IOException {}
 
-    private ClusterView await(Jedis node, Predicate<ClusterView> wanted) throws Exception {
+    private InspectionSnapshot await(Jedis node, Predicate<InspectionSnapshot> wanted) throws Exception {
         while (true) {
-            ClusterView view = tap.look(RedisLab.at(node));
+            InspectionSnapshot view = tap.look(RedisLab.at(node));
             if (wanted.test(view)) return view;
             Thread.sleep(50);
         }
@@ -51,19 +51,19 @@ class RedisTapTest {
     @Test
     void seesSlotsFailuresAndWhoBelievesThem() throws Exception {
         Jedis lone = lab.start();
-        assertThat(tap.look(RedisLab.at(lone)).remarks()).containsExactly("16384 of 16384 slots have no owner.");
+        assertThat(tap.look(RedisLab.at(lone)).warnings()).containsExactly("16384 of 16384 slots have no owner.");
         List<Jedis> masters = lab.cluster();
         Jedis a = masters.get(0);
         Jedis b = masters.get(1);
-        ClusterView whole = await(
+        InspectionSnapshot whole = await(
                 masters.get(2),
-                view -> view.members().size() == 3 && view.remarks().isEmpty());
-        assertThat(whole.members()).extracting(Seen::status).containsOnly("alive");
+                view -> view.members().size() == 3 && view.warnings().isEmpty());
+        assertThat(whole.members()).extracting(MemberInfo::status).containsOnly("alive");
         assertThat(whole.members()).anySatisfy(each -> assertThat(each.tags()).containsEntry("slots", "5000-9999"));
 
         String gone = RedisLab.at(b).toString();
         a.clusterSetSlotMigrating(93, b.clusterMyId());
-        assertThat(tap.look(RedisLab.at(b)).remarks())
+        assertThat(tap.look(RedisLab.at(b)).warnings())
                 .containsExactly(RedisLab.at(a) + " is moving slots to " + gone + ": 93.");
         a.clusterSetSlotStable(93);
 
@@ -73,15 +73,15 @@ class RedisTapTest {
         assertThat(a.clusterNodes().lines()).as("it has not joined").hasSize(3);
 
         lab.kill(b);
-        ClusterView broken = await(
+        InspectionSnapshot broken = await(
                 a,
-                view -> view.remarks().contains("Nobody serves the slots 5000-9999 of " + gone + ", which has failed.")
+                view -> view.warnings().contains("Nobody serves the slots 5000-9999 of " + gone + ", which has failed.")
                         && view.views().stream()
                                 .filter(each -> each.error().isEmpty())
-                                .allMatch(each -> each.doubts().equals(Map.of(gone, "failed"))));
+                                .allMatch(each -> each.suspicions().equals(Map.of(gone, "failed"))));
         assertThat(broken.views())
                 .filteredOn(each -> !each.error().isEmpty())
-                .flatExtracting(View::members)
+                .flatExtracting(MemberView::members)
                 .containsExactly(gone);
         assertThatThrownBy(() -> tap.look(RedisLab.at(b))).hasMessageContaining(gone);
     }
@@ -96,8 +96,8 @@ class RedisTapTest {
         String heir = RedisLab.at(b).toString();
         List<String> complaints = new ArrayList<>();
         try (RedisInsider insider = new RedisInsider(tap, RedisLab.at(a), Address.loopback(0), complaints::add)) {
-            RedisLab.await(() -> insider.look().members().size() == 5);
-            RedisLab.await(() -> insider.look().remarks().isEmpty());
+            RedisLab.await(() -> insider.snapshot().members().size() == 5);
+            RedisLab.await(() -> insider.snapshot().warnings().isEmpty());
             for (Jedis each : List.of(a, b, second))
                 RedisLab.await(() -> each.clusterInfo().contains("known_nodes:5"));
             // Clients that know only the observer find the owners of their keys.
@@ -116,22 +116,22 @@ class RedisTapTest {
 
             lab.kill(second);
             RedisLab.await(() -> of(insider, "promoted").subject().equals(heir));
-            assertThat(insider.look().events())
+            assertThat(insider.snapshot().events())
                     .filteredOn(each -> List.of(gone, heir).contains(each.subject()))
-                    .extracting(Happened::kind)
+                    .extracting(ClusterEvent::kind)
                     .containsSubsequence("suspected", "failed", "votes-asked", "slots-taken", "promoted");
             assertThat(of(insider, "promoted").subject()).isEqualTo(heir);
             assertThat(String.join("\n", of(insider, "promoted").evidence()))
                     .containsSubsequence("suspects " + gone, "given up " + gone, "asks for votes to replace " + gone);
-            RedisLab.await(() -> insider.look().remarks().stream().noneMatch(each -> each.contains("slots")));
+            RedisLab.await(() -> insider.snapshot().warnings().stream().noneMatch(each -> each.contains("slots")));
         }
         for (Jedis each : List.of(a, masters.get(2), b))
             assertThat(each.clusterNodes().lines()).hasSize(4);
         assertThat(complaints).singleElement().asString().contains(gone, "CLUSTER FORGET");
     }
 
-    private static Happened of(RedisInsider insider, String kind) {
-        return insider.look().events().stream()
+    private static ClusterEvent of(RedisInsider insider, String kind) {
+        return insider.snapshot().events().stream()
                 .filter(each -> each.kind().equals(kind))
                 .reduce((before, last) -> last)
                 .orElse(null);
@@ -185,7 +185,7 @@ class RedisTapTest {
         server.clusterAddSlotsRange(0, 16_383);
         HostAndPort at = HostAndPort.from("[::1]:" + RedisLab.at(server).getPort());
         joinAndLeave(tap, server, at, Address.ipv4(0, 0));
-        assertThat(tap.look(at).members()).extracting(Seen::name).containsExactly(at.toString());
+        assertThat(tap.look(at).members()).extracting(MemberInfo::name).containsExactly(at.toString());
 
         Line lost = new Line("id", ":0", 0, List.of("master", "noaddr"), "-", 1, List.of());
         assertThat(RedisTap.names(at, List.of(lost))).containsExactly(Map.entry("id", "id"));
@@ -201,7 +201,7 @@ class RedisTapTest {
             try (Jedis observer = new Jedis(insider.clientPort())) {
                 observer.clusterMeet("127.0.0.1", RedisLab.at(stranger).getPort());
             }
-            while (insider.look().members().stream()
+            while (insider.snapshot().members().stream()
                     .noneMatch(each -> each.name().equals(name) && each.status().equals("alive"))) Thread.sleep(50);
             stranger.configResetStat();
         }
@@ -213,7 +213,7 @@ class RedisTapTest {
     private static void joinAndLeave(RedisTap tap, Jedis server, HostAndPort at, Address own) throws Exception {
         List<String> complaints = new ArrayList<>();
         try (RedisInsider insider = new RedisInsider(tap, at, own, complaints::add)) {
-            assertThat(insider.look().members()).hasSize(2);
+            assertThat(insider.snapshot().members()).hasSize(2);
             assertThat(server.clusterNodes().lines())
                     .hasSize(2)
                     .allMatch(each -> each.contains("master") && each.contains(" connected"));

@@ -24,7 +24,7 @@ public final class RunningTap implements AutoCloseable {
     public RunningTap(String... words) throws InterruptedException {
         List<String> line = new ArrayList<>(List.of("inspect"));
         line.addAll(List.of(words));
-        line.addAll(List.of("--http", "127.0.0.1:0", "--every", "200ms", "--json"));
+        line.addAll(List.of("--http", "127.0.0.1:0", "--interval", "200ms", "--json"));
         StringWriter err = new StringWriter();
         thread = Thread.ofPlatform()
                 .start(() -> Main.run(

@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.agent.http.View;
+import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
@@ -43,8 +43,8 @@ class SerfTapTest {
                 assertThat(tap.look(new InetSocketAddress(here, most.getLocalPort()))
                                 .views())
                         .filteredOn(each ->
-                                !each.doubts().isEmpty() || !each.error().isEmpty())
-                        .containsExactly(View.of("odd", Map.of("m0", "unknown")));
+                                !each.suspicions().isEmpty() || !each.error().isEmpty())
+                        .containsExactly(MemberView.of("odd", Map.of("m0", "unknown")));
         }
     }
 
@@ -53,8 +53,8 @@ class SerfTapTest {
         InetAddress here = InetAddress.getByName("127.0.0.1");
         try (ServerSocket port = new ServerSocket(0, 100, here)) {
             answer(port, List.of(alive("a", port), new NodeState("odd", Bytes.of(new byte[5]), 1, null, 1, 0, null)));
-            ClusterView view = new SerfTap(wire, keys, false).look(new InetSocketAddress(here, port.getLocalPort()));
-            assertThat(view.members()).extracting(ClusterView.Seen::name).containsExactly("a");
+            InspectionSnapshot view = new SerfTap(wire, keys, false).look(new InetSocketAddress(here, port.getLocalPort()));
+            assertThat(view.members()).extracting(InspectionSnapshot.MemberInfo::name).containsExactly("a");
         }
     }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.agent.http.Browser;
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.HttpApi;
-import dev.grapevine.agent.http.View;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -28,12 +28,12 @@ import redis.clients.jedis.Jedis;
 /** A tap shows the page of the agent, live and as a file. */
 @Timeout(120)
 class TapPageTest {
-    private static ClusterView view(Seen... members) {
-        return new ClusterView("Serf", "10.0.0.1:1", List.of(members), List.of(), List.of(), List.of());
+    private static InspectionSnapshot view(MemberInfo... members) {
+        return new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(members), List.of(), List.of(), List.of());
     }
 
-    private static Seen seen(String name, String status, String role) {
-        return new Seen(name, "10.0.0.1:1", status, Map.of("role", role));
+    private static MemberInfo seen(String name, String status, String role) {
+        return new MemberInfo(name, "10.0.0.1:1", status, Map.of("role", role));
     }
 
     @Test
@@ -64,10 +64,10 @@ class TapPageTest {
             browser.awaitText("#why", "lists it as failed");
 
             String hostile = "</script><b>?%/x";
-            List<Seen> many = new ArrayList<>(List.of(seen(hostile, "failed", "web")));
-            for (int i = 1; i < 1_000; i++) many.add(new Seen("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
-            List<View> views = List.of(View.of("m1", Map.of(hostile, "failed")));
-            Files.writeString(report, TapApi.report(new ClusterView("Serf", "m1", many, views, List.of(), List.of())));
+            List<MemberInfo> many = new ArrayList<>(List.of(seen(hostile, "failed", "web")));
+            for (int i = 1; i < 1_000; i++) many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
+            List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
+            Files.writeString(report, InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
             browser.open(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
             assertThat(browser.run("'' + document.querySelectorAll('#map .dot').length"))
@@ -82,14 +82,14 @@ class TapPageTest {
 
     @Test
     void thePortHasTheRulesOfAnAgent() throws Exception {
-        TapApi api = new TapApi();
+        InspectorApi api = new InspectorApi();
         assertThatThrownBy(() -> api.listen(new InetSocketAddress("0.0.0.0", 0), Map.of()))
                 .hasMessageContaining("GRAPEVINE_HTTP_TOKEN");
-        try (HttpApi port = api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
+        try (ApiServer port = api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
             HttpRequest.Builder stranger = HttpRequest.newBuilder(URI.create(port.address() + "/v1/members"));
             HttpRequest.Builder user = stranger.copy().header("X-Consul-Token", "t");
             assertThat(status(user)).as("it never says that there is nobody").isEqualTo(503);
-            api.saw(view(seen("a", "alive", "web")));
+            api.update(view(seen("a", "alive", "web")));
             assertThat(status(user)).isEqualTo(200);
             assertThat(status(stranger)).isEqualTo(403);
             assertThat(status(user.copy().header("Origin", "http://elsewhere.example")))
@@ -106,12 +106,12 @@ class TapPageTest {
 
     @Test
     void whatDiffersBetweenTwoLooksBecomesAnEvent() throws Exception {
-        ArrayDeque<ClusterView> looks = new ArrayDeque<>(List.of(
+        ArrayDeque<InspectionSnapshot> looks = new ArrayDeque<>(List.of(
                 view(seen("a", "alive", "web"), seen("b", "suspect", "web"), seen("c", "failed", "web")),
                 view(seen("a", "alive", "db"), seen("b", "alive", "web"), seen("d", "alive", "web"))));
-        Differences differences = new Differences(looks::remove);
-        assertThat(differences.look().events()).isEmpty();
-        List<Happened> events = differences.look().events();
+        SnapshotDiff differences = new SnapshotDiff(looks::remove);
+        assertThat(differences.snapshot().events()).isEmpty();
+        List<ClusterEvent> events = differences.snapshot().events();
         assertThat(events)
                 .extracting(each -> each.subject() + " " + each.kind())
                 .containsExactly("a updated", "b refuted", "d joined", "c forgotten");

@@ -15,48 +15,48 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Real nodes in this process, each with its own sockets on loopback. They share only the loops that run them. */
-final class Cluster implements AutoCloseable {
+/** Real nodes in this process, each with its own loopback sockets. They share only event loops. */
+final class LoopbackCluster implements AutoCloseable {
     private static final int NODES_PER_LOOP = 8;
 
     final SplittableGenerator random;
     private final List<Loop> loops = new ArrayList<>();
     private final Map<Address, Integer> byAddress = new ConcurrentHashMap<>();
-    private @Nullable Address first;
+    private @Nullable Address seedAddress;
 
-    Cluster(int nodes, long seed) throws IOException {
+    LoopbackCluster(int nodes, long seed) throws IOException {
         random = new SplittableRandom(seed);
         int count = Math.clamp(nodes / NODES_PER_LOOP, 1, Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < count; i++) loops.add(Loop.start("demo-loop-" + i));
     }
 
-    /** Where the next node starts. Its links lose {@code loss} of all datagrams. */
-    SocketWorld world(double loss) {
+    /** Returns the environment for the next node, which drops the fraction {@code loss} of its UDP packets. */
+    SocketWorld environment(double loss) {
         return SocketWorld.on(loops.get(byAddress.size() % loops.size()))
                 .withRandomSeed(random.nextLong())
                 .withFilter(DatagramFilter.loss(loss, random.split()));
     }
 
-    /** The settings of the next node, which joins through the first. */
-    Builder next() {
+    /** Returns a builder for the next node, with the first node as its seed. */
+    Builder nextBuilder() {
         Builder builder = Grapevine.named("node-" + byAddress.size()).cluster("demo");
-        if (first != null) builder.seeds(first.toString());
+        if (seedAddress != null) builder.seeds(seedAddress.toString());
         return builder;
     }
 
-    /** The node that {@link #next} described has started at {@code address}. */
+    /** Records the address of the node that was built from {@link #nextBuilder}. */
     void started(Address address) {
-        if (first == null) first = address;
+        if (seedAddress == null) seedAddress = address;
         byAddress.put(address, byAddress.size());
     }
 
-    /** The number of the node at an address; null if there is none. */
+    /** Returns the index of the node at an address, or null if there is none. */
     @Nullable
-    Integer at(@Nullable Address address) {
+    Integer indexOf(@Nullable Address address) {
         return address == null ? null : byAddress.get(address);
     }
 
-    /** Stops all nodes at once, without an announcement. */
+    /** Stops all nodes at once, without a graceful leave. */
     @Override
     public void close() {
         for (Loop loop : loops) loop.close();

@@ -2,16 +2,16 @@ package dev.grapevine.cli.inspect;
 
 import static dev.grapevine.agent.http.Json.object;
 
-import dev.grapevine.agent.http.Answer;
-import dev.grapevine.agent.http.Certificate;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.EventStream;
-import dev.grapevine.agent.http.Happened;
-import dev.grapevine.agent.http.HttpApi;
-import dev.grapevine.agent.http.HttpGate;
-import dev.grapevine.agent.http.Refusal;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.AuthFilter;
+import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
-import dev.grapevine.cli.inspect.ClusterView.Seen;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Answers the questions of the agent's page from the last look of a tap. It cannot change anything. */
-final class TapApi implements HttpApi.Part {
+final class InspectorApi implements ApiServer.Part {
     private final EventStream events = new EventStream();
-    private volatile @Nullable ClusterView last;
+    private volatile @Nullable InspectionSnapshot last;
     private volatile @Nullable String problem;
 
     /**
@@ -36,31 +36,31 @@ final class TapApi implements HttpApi.Part {
      * @param variables has the settings below {@code http} of an agent, such as {@code GRAPEVINE_HTTP_TOKEN}
      * @throws IllegalArgumentException with a sentence for the user if a setting is wrong
      */
-    HttpApi listen(InetSocketAddress address, Map<String, String> variables) throws IOException {
+    ApiServer listen(InetSocketAddress address, Map<String, String> variables) throws IOException {
         String token = variables.getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
-        HttpGate.checkGuarded(address, token, "true".equals(variables.get("GRAPEVINE_HTTP_OPEN")));
-        Set<String> names = new HashSet<>(HttpGate.ownNames());
+        AuthFilter.checkProtected(address, token, "true".equals(variables.get("GRAPEVINE_HTTP_OPEN")));
+        Set<String> names = new HashSet<>(AuthFilter.localHostNames());
         names.addAll(List.of(variables.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
         String chain = variables.getOrDefault("GRAPEVINE_HTTP_CERTIFICATE", "");
         String key = variables.getOrDefault("GRAPEVINE_HTTP_PRIVATE_KEY", "");
-        return new HttpApi(
+        return new ApiServer(
                 address,
-                chain.isEmpty() && key.isEmpty() ? null : Certificate.context(Path.of(chain), Path.of(key)),
-                new HttpGate(token.isEmpty() ? null : token, names),
+                chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key)),
+                new AuthFilter(token.isEmpty() ? null : token, names),
                 events,
                 new Dashboard(),
                 this);
     }
 
     /** Takes the next look, and tells those that follow the events what is new in it. */
-    void saw(ClusterView view) {
-        ClusterView before = last;
+    void update(InspectionSnapshot view) {
+        InspectionSnapshot before = last;
         last = view;
         problem = null;
-        Set<Happened> told = new HashSet<>(before == null ? List.of() : before.events());
-        Set<String> members = view.members().stream().map(Seen::name).collect(Collectors.toSet());
-        if (before != null) for (Seen each : before.members()) members.add(each.name());
-        for (Happened each : view.events())
+        Set<ClusterEvent> told = new HashSet<>(before == null ? List.of() : before.events());
+        Set<String> members = view.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
+        if (before != null) for (MemberInfo each : before.members()) members.add(each.name());
+        for (ClusterEvent each : view.events())
             if (!told.contains(each)) events.publish(members.contains(each.subject()) ? "member" : "event", each);
     }
 
@@ -70,44 +70,44 @@ final class TapApi implements HttpApi.Part {
     }
 
     @Override
-    public @Nullable Answer answer(Request request) {
+    public @Nullable Response answer(Request request) {
         if (!request.part(0).equals("v1")) return null;
         request.checkReads();
-        ClusterView view = last;
-        if (view == null) throw new Refusal(503, "the cluster has not answered yet");
+        InspectionSnapshot view = last;
+        if (view == null) throw new HttpException(503, "the cluster has not answered yet");
         return switch (request.part(1)) {
-            case "state" -> Answer.json(state(view, problem));
-            case "members" -> Answer.json(view.members());
-            case "views" -> Answer.json(view.views());
+            case "state" -> Response.json(state(view, problem));
+            case "members" -> Response.json(view.members());
+            case "views" -> Response.json(view.views());
             case "why" -> {
                 String name = request.rest(2);
-                for (Seen each : view.members()) if (each.name().equals(name)) yield Answer.json(why(view, each));
-                throw new Refusal(404, "there is no member '" + name + "'");
+                for (MemberInfo each : view.members()) if (each.name().equals(name)) yield Response.json(why(view, each));
+                throw new HttpException(404, "there is no member '" + name + "'");
             }
             default -> null;
         };
     }
 
     /** The page with all answers inside. */
-    static String report(ClusterView view) {
+    static String report(InspectionSnapshot view) {
         Map<String, Object> answers = object(
                 "time", Instant.now().toString(),
                 "state", state(view, null),
                 "members", view.members(),
                 "views", view.views(),
                 "events", view.events());
-        for (Seen each : view.members()) answers.put("why/" + each.name(), why(view, each));
-        return Dashboard.saved(answers);
+        for (MemberInfo each : view.members()) answers.put("why/" + each.name(), why(view, each));
+        return Dashboard.standalone(answers);
     }
 
-    private static Map<String, Object> state(ClusterView view, @Nullable String problem) {
+    private static Map<String, Object> state(InspectionSnapshot view, @Nullable String problem) {
         return object(
                 "system",
                 view.system(),
                 "asked",
-                view.asked(),
+                view.source(),
                 "remarks",
-                view.remarks(),
+                view.warnings(),
                 "ready",
                 true,
                 "cutOffSince",
@@ -116,14 +116,14 @@ final class TapApi implements HttpApi.Part {
                 problem);
     }
 
-    private static Map<String, Object> why(ClusterView view, Seen member) {
+    private static Map<String, Object> why(InspectionSnapshot view, MemberInfo member) {
         List<String> evidence = new ArrayList<>();
-        for (Happened each : view.events())
+        for (ClusterEvent each : view.events())
             if (each.subject().equals(member.name()) && !each.time().isEmpty())
-                evidence.add("at " + each.time() + " " + each.kind() + ": " + each.sentence()
+                evidence.add("at " + each.time() + " " + each.kind() + ": " + each.message()
                         + each.evidence().stream().map(fact -> "; " + fact).collect(Collectors.joining()));
-        evidence.add("the last look by way of " + view.asked() + " finds it " + member.status());
-        evidence.addAll(view.opinionsOf(member.name()));
+        evidence.add("the last look by way of " + view.source() + " finds it " + member.status());
+        evidence.addAll(view.reportsOn(member.name()));
         return object("member", member.name(), "evidence", evidence);
     }
 }

@@ -12,40 +12,38 @@ import java.util.List;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
-/**
- * The keys of an encrypted cluster, from files or from a variable. On the command line every process could read them.
- */
-public final class Keys {
+/** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
+public final class KeyOptions {
     public static final String VARIABLE = "GRAPEVINE_KEY";
     public static final String HELP =
-            "A file with the cluster's key, or one key a line (default: the variable " + VARIABLE + ").";
+            "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").";
     private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{64}");
 
     @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
     private List<Path> files = new ArrayList<>();
 
     /** For {@code @Mixin}. */
-    public Keys() {}
+    public KeyOptions() {}
 
     /** Reads the keys from one file. */
-    public Keys(Path file) {
+    public KeyOptions(Path file) {
         files.add(file);
     }
 
-    /** The keys in the files, else that in the variable, else none. A bad key counts as a wrong command line. */
-    public List<byte[]> all(Output output) throws IOException {
+    /** Returns the keys in the files, else the key in the environment, else none. An invalid key is a usage error. */
+    public List<byte[]> load(Output output) throws IOException {
         try {
             String text = System.getenv().getOrDefault(VARIABLE, "").strip();
-            if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(key(text, VARIABLE));
-            List<byte[]> keys = read();
-            if (keys.isEmpty()) throw output.wrong("--key-file " + files.getFirst() + " is empty");
+            if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(parse(text, VARIABLE));
+            List<byte[]> keys = readFiles();
+            if (keys.isEmpty()) throw output.usageError("--key-file " + files.getFirst() + " is empty");
             return keys;
-        } catch (RecordingException wrong) {
-            throw output.wrong(wrong.getMessage());
+        } catch (RecordingException e) {
+            throw output.usageError(e.getMessage());
         }
     }
 
-    private List<byte[]> read() throws IOException {
+    private List<byte[]> readFiles() throws IOException {
         List<byte[]> keys = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file) || Files.isDirectory(file))
@@ -61,26 +59,26 @@ public final class Keys {
             for (int i = 0; i < lines.size(); i++) {
                 String line = lines.get(i).strip();
                 if (line.isEmpty() || line.startsWith("#")) continue;
-                keys.add(key(line, file + ", line " + (i + 1)));
+                keys.add(parse(line, file + ", line " + (i + 1)));
             }
         }
         return keys;
     }
 
     /**
-     * A key that is written as text.
+     * Parses a key in hexadecimal or Base64.
      *
-     * @param place where the text stands, for the error
-     * @throws RecordingException if it is no key
+     * @param source the source of the text, for the error message
+     * @throws RecordingException if it is not a valid key
      */
-    private static byte[] key(String text, String place) {
+    private static byte[] parse(String text, String source) {
         if (HEX.matcher(text).matches()) return HexFormat.of().parseHex(text);
         try {
             byte[] key = Base64.getDecoder().decode(text);
             if (key.length == KeyRing.KEY_BYTES) return key;
-        } catch (IllegalArgumentException noBase64) {
-            // reported below, with the place
+        } catch (IllegalArgumentException notBase64) {
+            // reported below
         }
-        throw new RecordingException(place + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64");
+        throw new RecordingException(source + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64");
     }
 }

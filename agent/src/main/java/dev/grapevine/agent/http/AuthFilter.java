@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * Who may ask the HTTP API. Without a token these are programs on this computer; web pages that a browser on it shows
  * may not, whatever name they have given to this address.
  */
-public final class HttpGate {
+public final class AuthFilter {
     private final @Nullable String token;
     private final Set<String> names;
 
     /** @param names under which programs may call this computer, besides its addresses */
-    public HttpGate(@Nullable String token, Set<String> names) {
+    public AuthFilter(@Nullable String token, Set<String> names) {
         this.token = token;
         this.names = names;
     }
@@ -30,28 +30,28 @@ public final class HttpGate {
      *
      * @throws IllegalArgumentException with a sentence for the user
      */
-    public static void checkGuarded(InetSocketAddress address, String token, boolean open) {
+    public static void checkProtected(InetSocketAddress address, String token, boolean open) {
         if (!address.getAddress().isLoopbackAddress() && token.isEmpty() && !open)
             throw new IllegalArgumentException("others can reach " + address.getHostString() + ":" + address.getPort()
                     + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true if everybody there may"
                     + " use this port");
     }
 
-    /** @throws Refusal if the request may not be answered */
+    /** @throws HttpException if the request may not be answered */
     void check(HttpExchange exchange) {
         if (token != null) {
             if (!isToken(exchange.getRequestHeaders().getFirst("X-Consul-Token"))
                     && !isToken(authorized(exchange.getRequestHeaders().getFirst("Authorization")))) {
                 boolean person = exchange.getRequestURI().getPath().equals("/");
                 if (person) exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Grapevine\"");
-                throw new Refusal(
+                throw new HttpException(
                         person ? 401 : 403,
                         "this port wants its token, as X-Consul-Token, Authorization: Bearer, or a browser's password");
             }
         } else {
             String host = host(exchange.getRequestHeaders().getFirst("Host"));
             if (!isOurs(host))
-                throw new Refusal(
+                throw new HttpException(
                         403, "the name '" + host + "' is unknown here: ask by address, or add it to http.names");
         }
         String origin = exchange.getRequestHeaders().getFirst("Origin");
@@ -60,7 +60,7 @@ public final class HttpGate {
                 ? !origin.equals((exchange instanceof HttpsExchange ? "https://" : "http://")
                         + exchange.getRequestHeaders().getFirst("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
-        if (foreign) throw new Refusal(403, "pages of other sites may not use this port");
+        if (foreign) throw new HttpException(403, "pages of other sites may not use this port");
     }
 
     private boolean isToken(@Nullable String given) {
@@ -98,7 +98,7 @@ public final class HttpGate {
     }
 
     /** The name of this computer, if it has one. */
-    public static Set<String> ownNames() {
+    public static Set<String> localHostNames() {
         try {
             return Set.of(InetAddress.getLocalHost().getHostName());
         } catch (UnknownHostException nameless) {

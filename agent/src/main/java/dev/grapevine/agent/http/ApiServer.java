@@ -15,12 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The HTTP port of an agent or a tap: the JDK's server, with a thread for each request, since many are held for minutes. */
-public final class HttpApi implements AutoCloseable {
+public final class ApiServer implements AutoCloseable {
     /** Answers requests; returns null for those of others. */
     @FunctionalInterface
     public interface Part {
         @Nullable
-        Answer answer(Request request) throws Exception;
+        Response answer(Request request) throws Exception;
     }
 
     /** The page loads nothing from elsewhere, and no other page shows it in a frame of its own. */
@@ -29,7 +29,7 @@ public final class HttpApi implements AutoCloseable {
 
     private static final int MOST_WAITING = 1_000; // connections that come at the same moment; others wait for a second
 
-    private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
 
     static {
         // Answers have a head and a body: without this the body may wait 40 ms for a confirmation.
@@ -49,13 +49,13 @@ public final class HttpApi implements AutoCloseable {
 
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final HttpGate gate;
+    private final AuthFilter gate;
     private final EventStream events;
     private final Part[] parts;
 
     /** @param tls null for HTTP without TLS */
-    public HttpApi(
-            InetSocketAddress address, @Nullable SSLContext tls, HttpGate gate, EventStream events, Part... parts)
+    public ApiServer(
+            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter gate, EventStream events, Part... parts)
             throws IOException {
         this.gate = gate;
         this.events = events;
@@ -80,7 +80,7 @@ public final class HttpApi implements AutoCloseable {
 
     private void handle(HttpExchange exchange) {
         try (exchange) {
-            Answer answer;
+            Response answer;
             try {
                 gate.check(exchange);
                 Request request = new Request(exchange);
@@ -89,14 +89,14 @@ public final class HttpApi implements AutoCloseable {
                     return;
                 }
                 answer = answer(request);
-            } catch (Refusal refusal) {
-                answer = Answer.text(refusal.status, refusal.getMessage() + "\n");
+            } catch (HttpException refusal) {
+                answer = Response.text(refusal.status, refusal.getMessage() + "\n");
             } catch (InterruptedException stop) {
                 Thread.currentThread().interrupt();
-                answer = Answer.text(503, "this program stops\n");
+                answer = Response.text(503, "this program stops\n");
             } catch (Exception fault) {
                 LOG.warn("{} {} failed", exchange.getRequestMethod(), exchange.getRequestURI(), fault);
-                answer = Answer.text(500, fault + "\n");
+                answer = Response.text(500, fault + "\n");
             }
             send(exchange, answer);
         } catch (IOException gone) {
@@ -112,15 +112,15 @@ public final class HttpApi implements AutoCloseable {
         }
     }
 
-    private Answer answer(Request request) throws Exception {
+    private Response answer(Request request) throws Exception {
         for (Part part : parts) {
-            Answer answer = part.answer(request);
+            Response answer = part.answer(request);
             if (answer != null) return answer;
         }
-        return Answer.text(404, "there is no " + request.method + " /" + request.rest(0) + "\n");
+        return Response.text(404, "there is no " + request.method + " /" + request.rest(0) + "\n");
     }
 
-    private static void send(HttpExchange exchange, Answer answer) throws IOException {
+    private static void send(HttpExchange exchange, Response answer) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", answer.type());
         answer.headers().forEach(exchange.getResponseHeaders()::set);
         exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");

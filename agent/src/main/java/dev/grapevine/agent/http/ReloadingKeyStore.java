@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The certificate for HTTPS. It is read again when its file has changed, since certificates are renewed. */
-public final class Certificate extends KeyStore.Builder {
-    private static final Logger LOG = LoggerFactory.getLogger(Certificate.class);
+/** Supplies the HTTPS certificate, and reloads it when its file changes so that renewal needs no restart. */
+public final class ReloadingKeyStore extends KeyStore.Builder {
+    private static final Logger LOG = LoggerFactory.getLogger(ReloadingKeyStore.class);
     private static final Pattern KEY =
             Pattern.compile("-----BEGIN PRIVATE KEY-----([A-Za-z0-9+/=\\s]+)-----END PRIVATE KEY-----");
     private static final KeyStore.PasswordProtection NO_PASSWORD = new KeyStore.PasswordProtection(new char[0]);
@@ -32,27 +32,31 @@ public final class Certificate extends KeyStore.Builder {
     private final Path chain;
     private final Path key;
     private KeyStore current; // guarded by this
-    private FileTime age; // of the chain; guarded by this
+    private FileTime lastModified; // of the chain file; guarded by this
 
-    private Certificate(Path chain, Path key) throws IOException, GeneralSecurityException {
+    private ReloadingKeyStore(Path chain, Path key) throws IOException, GeneralSecurityException {
         this.chain = chain;
         this.key = key;
-        this.age = Files.getLastModifiedTime(chain);
+        this.lastModified = Files.getLastModifiedTime(chain);
         this.current = read(chain, key);
     }
 
-    /** @throws IllegalArgumentException with a sentence for the user if the files are of no use */
+    /**
+     * Returns a TLS context for a PEM certificate chain and its PKCS #8 private key.
+     *
+     * @throws IllegalArgumentException if the files cannot be read or parsed
+     */
     public static SSLContext context(Path chain, Path key) {
         try {
-            // This kind asks the builder for the present keys at each connection.
+            // This key manager queries the builder on every handshake.
             KeyManagerFactory keys = KeyManagerFactory.getInstance("NewSunX509");
-            keys.init(new KeyStoreBuilderParameters(new Certificate(chain, key)));
+            keys.init(new KeyStoreBuilderParameters(new ReloadingKeyStore(chain, key)));
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(keys.getKeyManagers(), null, null);
             return context;
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException useless) {
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "http.certificate and http.private-key: " + useless.getMessage(), useless);
+                    "http.certificate and http.private-key: " + e.getMessage(), e);
         }
     }
 
@@ -60,30 +64,30 @@ public final class Certificate extends KeyStore.Builder {
         java.security.cert.Certificate[] certificates = java.security.cert.CertificateFactory.getInstance("X.509")
                 .generateCertificates(new ByteArrayInputStream(Files.readAllBytes(chain)))
                 .toArray(java.security.cert.Certificate[]::new);
-        if (certificates.length == 0) throw new IllegalArgumentException(chain + " has no certificate");
-        Matcher found = KEY.matcher(Files.readString(key, StandardCharsets.US_ASCII));
-        if (!found.find())
+        if (certificates.length == 0) throw new IllegalArgumentException(chain + " contains no certificate");
+        Matcher matcher = KEY.matcher(Files.readString(key, StandardCharsets.US_ASCII));
+        if (!matcher.find())
             throw new IllegalArgumentException(
-                    key + " has no BEGIN PRIVATE KEY: openssl pkcs8 -topk8 -nodes -in " + key + " writes it so");
-        PrivateKey secret = KeyFactory.getInstance(
+                    key + " is not a PKCS #8 key; convert it with: openssl pkcs8 -topk8 -nodes -in " + key);
+        PrivateKey privateKey = KeyFactory.getInstance(
                         certificates[0].getPublicKey().getAlgorithm())
-                .generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(found.group(1))));
+                .generatePrivate(new PKCS8EncodedKeySpec(Base64.getMimeDecoder().decode(matcher.group(1))));
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
-        store.setKeyEntry("agent", secret, NO_PASSWORD.getPassword(), certificates);
+        store.setKeyEntry("agent", privateKey, NO_PASSWORD.getPassword(), certificates);
         return store;
     }
 
     @Override
     public synchronized KeyStore getKeyStore() {
         try {
-            FileTime now = Files.getLastModifiedTime(chain);
-            if (!now.equals(age)) {
-                age = now;
+            FileTime modified = Files.getLastModifiedTime(chain);
+            if (!modified.equals(lastModified)) {
+                lastModified = modified;
                 current = read(chain, key);
             }
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException useless) {
-            LOG.warn("the old certificate stays: {}", useless.toString());
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+            LOG.warn("cannot reload the certificate, keeping the previous one: {}", e.toString());
         }
         return current;
     }

@@ -1,0 +1,100 @@
+package dev.grapevine.cli.inspect;
+
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.cli.ExitCode;
+import dev.grapevine.cli.output.Output;
+import dev.grapevine.cli.output.PollOptions;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The options that all {@code inspect} commands share, and the loop that prints each snapshot that differs from the
+ * last.
+ */
+final class InspectOptions {
+    private static final int HTTP_PORT = 8500;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HOST[:PORT]",
+            description = "Any node of the cluster, instead of the argument.")
+    private String address = "";
+
+    @Mixin
+    private PollOptions polling = new PollOptions(Duration.ofSeconds(2));
+
+    @Option(
+            names = "--http",
+            paramLabel = "ADDRESS:PORT",
+            description = "Also serve the dashboard. An address other than loopback"
+                    + " requires a token in GRAPEVINE_HTTP_TOKEN.")
+    private String httpAddress = "";
+
+    private final InspectorApi api = new InspectorApi();
+    private @Nullable InspectionSnapshot previous;
+
+    /** Takes snapshots of a cluster. */
+    @FunctionalInterface
+    interface SnapshotSource {
+        InspectionSnapshot snapshot() throws IOException, InterruptedException;
+
+        /** Waits until the next poll. A source that receives events as they happen returns early when one arrives. */
+        default void await(Duration interval) throws InterruptedException {
+            Thread.sleep(interval);
+        }
+    }
+
+    /** Returns the node to contact first: the positional argument, or {@code --addr}. */
+    InetSocketAddress contactAddress(Output output, String argument, int defaultPort) {
+        if (address.isEmpty() == argument.isEmpty()) throw output.usageError("specify exactly one node, such as 10.0.0.5:" + defaultPort);
+        return output.address(address.isEmpty() ? argument : address, defaultPort);
+    }
+
+    /** Returns whether snapshots are also shown on the dashboard or in a report. */
+    boolean hasDashboard(Output output) {
+        return !httpAddress.isEmpty() || output.hasReport();
+    }
+
+    int run(Output output, SnapshotSource source) throws IOException, InterruptedException {
+        if (!httpAddress.isEmpty() && polling.isOnce()) throw output.usageError("--http cannot be combined with --once: use --report FILE");
+        try (ApiServer server = httpAddress.isEmpty() ? null : listen(output)) {
+            String hint = server == null ? "" : "Open " + server.address() + " in a browser.";
+            if (server != null && output.isJson()) output.printError(hint);
+            polling.repeat(output, () -> showIfChanged(output, source, hint), source::await);
+        }
+        return ExitCode.OK;
+    }
+
+    private ApiServer listen(Output output) throws IOException {
+        try {
+            return api.listen(output.address(httpAddress, HTTP_PORT), System.getenv());
+        } catch (IllegalArgumentException e) {
+            throw output.usageError(e.getMessage());
+        } catch (BindException e) {
+            throw new IOException("--http " + httpAddress + " cannot be used: " + e.getMessage(), e);
+        }
+    }
+
+    private void showIfChanged(Output output, SnapshotSource source, String hint) throws IOException, InterruptedException {
+        InspectionSnapshot snapshot;
+        try {
+            snapshot = source.snapshot();
+        } catch (IOException e) {
+            if (previous == null) throw e;
+            api.failed(String.valueOf(e.getMessage()));
+            output.printError(e.getMessage() + "; retrying"); // the outage may be what the user is watching for
+            return;
+        }
+        api.update(snapshot);
+        if (snapshot.equals(previous)) return;
+        if (!polling.isOnce()) output.clear();
+        output.print(snapshot, SnapshotRenderer.render(snapshot).plain("\n" + hint));
+        if (output.hasReport()) output.writeReport(InspectorApi.report(snapshot));
+        previous = snapshot;
+    }
+}

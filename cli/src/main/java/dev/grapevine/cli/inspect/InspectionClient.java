@@ -1,0 +1,76 @@
+package dev.grapevine.cli.inspect;
+
+import dev.grapevine.core.Effects;
+import dev.grapevine.stack.FrameDecoder;
+import dev.grapevine.stack.Inspection;
+import dev.grapevine.stack.InspectionReport;
+import dev.grapevine.stack.StreamSession;
+import dev.grapevine.stack.TypedMessage;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.KeyRing;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The client side of one inspection request, without I/O: produces the bytes to send and parses the response. */
+final class InspectionClient {
+    private static final int MAX_RESPONSE_BYTES = 17 << 20;
+
+    private final StreamSession cipher;
+    private final FrameDecoder frames = new FrameDecoder(MAX_RESPONSE_BYTES);
+    private final TypedMessage request;
+    private boolean requestSent;
+
+    /**
+     * Prepares a request.
+     *
+     * @param keys null for a plaintext cluster
+     * @param secret 64 random bits, fresh for every request
+     * @param member the member to report on; empty for all
+     */
+    InspectionClient(String cluster, @Nullable KeyRing keys, long secret, String member) {
+        cipher = new StreamSession(new Envelope(cluster, keys, secret));
+        request = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
+    }
+
+    /** Returns the bytes to send next, usually none. Call it first, and after each {@link #received}. */
+    byte[] nextOutput() {
+        if (requestSent || !cipher.isReady()) return new byte[0];
+        requestSent = true;
+        Effects buffers = new Effects();
+        ByteBuffer first = cipher.encodeFrame(buffers); // the node expects an empty packet first
+        ByteBuffer second = cipher.encodeFrame(buffers, request);
+        ByteBuffer both = ByteBuffer.allocate(first.remaining() + second.remaining());
+        return both.put(first).put(second).array();
+    }
+
+    /**
+     * Consumes bytes from the node.
+     *
+     * @return the report, or null while it is incomplete
+     * @throws dev.grapevine.wire.MalformedPacketException if the peer has another key or cluster name, or is not a
+     *     Grapevine node
+     * @throws IllegalStateException if the node has disabled inspection
+     */
+    @Nullable
+    InspectionReport received(ByteBuffer chunk) {
+        frames.add(chunk);
+        for (ByteBuffer packet; (packet = frames.next()) != null; ) {
+            if (!cipher.isReady()) {
+                cipher.onHello(packet);
+                continue;
+            }
+            List<byte[]> reports = new ArrayList<>();
+            TypedMessage.forEach(cipher.decode(packet), (fields, type) -> {
+                if (type == Inspection.TYPE) reports.add(Fields.reader(fields).raw(new byte[0], fields.remaining()));
+            });
+            if (reports.isEmpty()) continue;
+            if (reports.getFirst().length == 0)
+                throw new IllegalStateException("inspection is disabled on this node");
+            return InspectionReport.decode(reports.getFirst());
+        }
+        return null;
+    }
+}
