@@ -2,11 +2,11 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.http.ReloadingKeyStore;
-import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
+import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.io.UncheckedIOException;

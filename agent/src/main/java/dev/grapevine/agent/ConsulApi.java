@@ -7,10 +7,10 @@ import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.Services.Instance;
 import dev.grapevine.agent.Registration.CheckSpec;
-import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Version;
 import dev.grapevine.membership.Member;
@@ -155,7 +155,8 @@ final class ConsulApi implements ApiServer.Part {
                 local.register(registration, true);
             }
             case "deregister" -> {
-                if (!local.deregister(rest)) throw new HttpException(404, "there is no service '" + rest + "' on this agent");
+                if (!local.deregister(rest))
+                    throw new HttpException(404, "there is no service '" + rest + "' on this agent");
             }
             case "maintenance" -> {
                 String reason = request.query("reason");
@@ -164,7 +165,9 @@ final class ConsulApi implements ApiServer.Part {
             default -> {
                 for (Service each : local.all())
                     if (each.id().equals(request.rest(3))) return Response.json(Catalog.service(each));
-                return request.method.equals("GET") ? Response.text(404, "unknown service ID: " + request.rest(3)) : null;
+                return request.method.equals("GET")
+                        ? Response.text(404, "unknown service ID: " + request.rest(3))
+                        : null;
             }
         }
         return Response.EMPTY;
@@ -232,7 +235,8 @@ final class ConsulApi implements ApiServer.Part {
 
     /** Removes a failed member with all its services. Clients ask once for each service, so they may ask again. */
     private Response forget(String name) {
-        Member member = catalog.member(name).orElseThrow(() -> new HttpException(404, "there is no member '" + name + "'"));
+        Member member =
+                catalog.member(name).orElseThrow(() -> new HttpException(404, "there is no member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or remove its services at its own agent");
         return member.status() == Status.LEFT ? Response.EMPTY : done(node.forget(name));

@@ -4,13 +4,13 @@ import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
-import dev.grapevine.agent.http.Response;
-import dev.grapevine.agent.http.EventStream;
-import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.ApiServer;
-import dev.grapevine.agent.http.Json;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.membership.MembershipEvent.Isolated;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipEvent.Rejoined;

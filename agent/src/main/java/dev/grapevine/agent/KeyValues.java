@@ -3,10 +3,10 @@ package dev.grapevine.agent;
 import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.LatestMap;
-import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

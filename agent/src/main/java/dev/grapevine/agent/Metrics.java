@@ -3,9 +3,9 @@ package dev.grapevine.agent;
 import static dev.grapevine.agent.http.Json.object;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

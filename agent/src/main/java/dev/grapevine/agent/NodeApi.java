@@ -6,12 +6,12 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
-import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.ApiServer;
-import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
@@ -154,7 +154,10 @@ final class NodeApi implements ApiServer.Part {
     /** What the agents believe. */
     private List<MemberView> views() {
         return MemberView.merged(Agents.ask(
-                node, VIEW, new byte[0], (answer, at) -> MemberView.of(answer.member(), Json.readTexts(answer.bytes()))));
+                node,
+                VIEW,
+                new byte[0],
+                (answer, at) -> MemberView.of(answer.member(), Json.readTexts(answer.bytes()))));
     }
 
     /** The name of a topic or a query. */

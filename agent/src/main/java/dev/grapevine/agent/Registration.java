@@ -1,8 +1,8 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.Service;
-import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

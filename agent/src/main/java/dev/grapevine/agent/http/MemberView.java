@@ -54,8 +54,7 @@ public record MemberView(List<String> members, Map<String, String> suspicions, S
     public static List<MemberView> merged(List<MemberView> views) {
         Map<MemberView, List<String>> holders = new LinkedHashMap<>();
         for (MemberView view : views)
-            holders
-                    .computeIfAbsent(new MemberView(List.of(), view.suspicions, view.error), key -> new ArrayList<>())
+            holders.computeIfAbsent(new MemberView(List.of(), view.suspicions, view.error), key -> new ArrayList<>())
                     .addAll(view.members);
         List<MemberView> merged = new ArrayList<>();
         holders.forEach((view, members) -> merged.add(new MemberView(members, view.suspicions, view.error)));

@@ -55,8 +55,7 @@ public final class ReloadingKeyStore extends KeyStore.Builder {
             context.init(keys.getKeyManagers(), null, null);
             return context;
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-            throw new IllegalArgumentException(
-                    "http.certificate and http.private-key: " + e.getMessage(), e);
+            throw new IllegalArgumentException("http.certificate and http.private-key: " + e.getMessage(), e);
         }
     }
 

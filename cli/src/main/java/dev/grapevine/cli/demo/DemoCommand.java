@@ -47,7 +47,8 @@ import picocli.CommandLine.TypeConversionException;
         mixinStandardHelpOptions = true,
         exitCodeList = {
             "0:every live node received the rumor, every killed one was detected",
-            "1:a delivery or a detection was missed", "2:usage error"
+            "1:a delivery or a detection was missed",
+            "2:usage error"
         },
         footer = {
             "  grapevine demo",
@@ -67,13 +68,19 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(names = "--exchange", paramLabel = "MODE", description = "push, pull or push-pull (default: push-pull).")
     private GossipMode exchange = GossipMode.PUSH_PULL;
 
-    @Option(names = "--interval", paramLabel = "TIME", description = "Gossip interval, such as 50ms or 1s (default: 100ms).")
+    @Option(
+            names = "--interval",
+            paramLabel = "TIME",
+            description = "Gossip interval, such as 50ms or 1s (default: 100ms).")
     private Duration interval = Duration.ofMillis(100);
 
     @Option(names = "--message", paramLabel = "TEXT", description = "The rumor (default: ${DEFAULT-VALUE}).")
     private String message = "Secret Code: 1234";
 
-    @Option(names = "--loss", paramLabel = "P", description = "Fraction of UDP packets to drop, such as 20%% (default: 0).")
+    @Option(
+            names = "--loss",
+            paramLabel = "P",
+            description = "Fraction of UDP packets to drop, such as 20%% (default: 0).")
     private double loss;
 
     @Option(names = "--kill", paramLabel = "N", description = "Nodes that crash while the rumor spreads (default: 0).")
@@ -195,8 +202,9 @@ public final class DemoCommand implements Callable<Integer> {
                 .exchange(exchange)
                 .fanout(fanout)
                 .interval(interval);
-        Grapevine node =
-                cluster.environment(loss).withSettings(DemoCommand::gossipWhenIdle).start(recorded(builder)::start);
+        Grapevine node = cluster.environment(loss)
+                .withSettings(DemoCommand::gossipWhenIdle)
+                .start(recorded(builder)::start);
         cluster.started(node.address());
         nodes.add(node);
         byName.put(node.name(), index);

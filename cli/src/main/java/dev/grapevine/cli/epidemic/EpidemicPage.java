@@ -75,7 +75,11 @@ final class EpidemicPage {
             section = "§" + reference.section() + (reference.runs() == 0 ? ", exact" : "");
         }
         return List.of(
-                words(measure, result.unit()), Numbers.format(figure.mean()), Numbers.format(figure.sd()), value, section);
+                words(measure, result.unit()),
+                Numbers.format(figure.mean()),
+                Numbers.format(figure.sd()),
+                value,
+                section);
     }
 
     private static String words(Measure measure, String unit) {

@@ -119,11 +119,13 @@ public final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
-        if (threads < 1 || threads > 1024) throw output.usageError("--threads must be within 1 to 1024, not " + threads);
+        if (threads < 1 || threads > 1024)
+            throw output.usageError("--threads must be within 1 to 1024, not " + threads);
         if (only != null && !PARTS.contains(only))
             throw output.usageError("--only must be " + String.join(", ", PARTS) + ", not '" + only + "'");
         if (cells < 1 || cells > LifeguardSweep.CELLS || runs < 1 || runs > 100)
-            throw output.usageError("--cells must be within 1 to " + LifeguardSweep.CELLS + " and --runs within 1 to 100");
+            throw output.usageError(
+                    "--cells must be within 1 to " + LifeguardSweep.CELLS + " and --runs within 1 to 100");
         long seed = output.seed(1);
         try (InterruptHandler interruption = new InterruptHandler()) {
             List<Line> epidemics = does("epidemics") ? epidemics(seed, interruption) : List.of();

@@ -226,7 +226,8 @@ final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
             firstMillis.keySet().retainAll(spreads.stream().map(Spread::id).toList());
             for (Spread each : spreads) events.add(happened(each, peers.size()));
             events.sort(Comparator.comparing(ClusterEvent::time));
-            return new InspectionSnapshot("Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
+            return new InspectionSnapshot(
+                    "Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
         }
     }
 

@@ -51,7 +51,8 @@ final class InspectOptions {
 
     /** Returns the node to contact first: the positional argument, or {@code --addr}. */
     InetSocketAddress contactAddress(Output output, String argument, int defaultPort) {
-        if (address.isEmpty() == argument.isEmpty()) throw output.usageError("specify exactly one node, such as 10.0.0.5:" + defaultPort);
+        if (address.isEmpty() == argument.isEmpty())
+            throw output.usageError("specify exactly one node, such as 10.0.0.5:" + defaultPort);
         return output.address(address.isEmpty() ? argument : address, defaultPort);
     }
 
@@ -61,7 +62,8 @@ final class InspectOptions {
     }
 
     int run(Output output, SnapshotSource source) throws IOException, InterruptedException {
-        if (!httpAddress.isEmpty() && polling.isOnce()) throw output.usageError("--http cannot be combined with --once: use --report FILE");
+        if (!httpAddress.isEmpty() && polling.isOnce())
+            throw output.usageError("--http cannot be combined with --once: use --report FILE");
         try (ApiServer server = httpAddress.isEmpty() ? null : listen(output)) {
             String hint = server == null ? "" : "Open " + server.address() + " in a browser.";
             if (server != null && output.isJson()) output.printError(hint);
@@ -80,7 +82,8 @@ final class InspectOptions {
         }
     }
 
-    private void showIfChanged(Output output, SnapshotSource source, String hint) throws IOException, InterruptedException {
+    private void showIfChanged(Output output, SnapshotSource source, String hint)
+            throws IOException, InterruptedException {
         InspectionSnapshot snapshot;
         try {
             snapshot = source.snapshot();

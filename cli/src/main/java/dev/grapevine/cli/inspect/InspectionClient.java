@@ -67,8 +67,7 @@ final class InspectionClient {
                 if (type == Inspection.TYPE) reports.add(Fields.reader(fields).raw(new byte[0], fields.remaining()));
             });
             if (reports.isEmpty()) continue;
-            if (reports.getFirst().length == 0)
-                throw new IllegalStateException("inspection is disabled on this node");
+            if (reports.getFirst().length == 0) throw new IllegalStateException("inspection is disabled on this node");
             return InspectionReport.decode(reports.getFirst());
         }
         return null;

@@ -2,15 +2,15 @@ package dev.grapevine.cli.inspect;
 
 import static dev.grapevine.agent.http.Json.object;
 
-import dev.grapevine.agent.http.Response;
-import dev.grapevine.agent.http.ReloadingKeyStore;
-import dev.grapevine.agent.http.Dashboard;
-import dev.grapevine.agent.http.EventStream;
-import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.Dashboard;
+import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -81,7 +81,8 @@ final class InspectorApi implements ApiServer.Part {
             case "views" -> Response.json(view.views());
             case "why" -> {
                 String name = request.rest(2);
-                for (MemberInfo each : view.members()) if (each.name().equals(name)) yield Response.json(why(view, each));
+                for (MemberInfo each : view.members())
+                    if (each.name().equals(name)) yield Response.json(why(view, each));
                 throw new HttpException(404, "there is no member '" + name + "'");
             }
             default -> null;

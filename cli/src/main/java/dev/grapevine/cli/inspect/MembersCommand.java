@@ -43,9 +43,12 @@ public final class MembersCommand implements Callable<Integer> {
                 + (report.memberCount() == 1 ? " member: " : " members: ")
                 + counters.entrySet().stream()
                         .filter(counter -> counter.getKey().startsWith("members_") && counter.getValue() > 0)
-                        .map(counter -> counter.getValue() + " " + counter.getKey().substring("members_".length()))
+                        .map(counter ->
+                                counter.getValue() + " " + counter.getKey().substring("members_".length()))
                         .collect(Collectors.joining(", ")));
-        return report.nameConflict() == null ? page : page.outcome(false, "Excluded from the cluster: " + report.nameConflict());
+        return report.nameConflict() == null
+                ? page
+                : page.outcome(false, "Excluded from the cluster: " + report.nameConflict());
     }
 
     private static List<List<String>> rows(InspectionReport report) {

@@ -31,7 +31,8 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
         previous = current;
         List<ClusterEvent> combined = new ArrayList<>(current.events());
         combined.addAll(events);
-        return new InspectionSnapshot(current.system(), current.source(), current.members(), current.views(), current.warnings(), combined);
+        return new InspectionSnapshot(
+                current.system(), current.source(), current.members(), current.views(), current.warnings(), combined);
     }
 
     private void compare(InspectionSnapshot previous, InspectionSnapshot current) {
@@ -46,9 +47,14 @@ final class SnapshotDiff implements InspectOptions.SnapshotSource {
                         current.source() + " lists it as " + member.status(),
                         current.reportsOn(member.name()));
             if (old != null && !old.tags().equals(member.tags()))
-                addEvent("updated", member, current.source() + " lists different tags", tagChanges(old.tags(), member.tags()));
+                addEvent(
+                        "updated",
+                        member,
+                        current.source() + " lists different tags",
+                        tagChanges(old.tags(), member.tags()));
         }
-        for (MemberInfo removed : remaining.values()) addEvent("reaped", removed, current.source() + " no longer lists it", List.of());
+        for (MemberInfo removed : remaining.values())
+            addEvent("reaped", removed, current.source() + " no longer lists it", List.of());
     }
 
     /** Returns the agent's name for this status transition. */

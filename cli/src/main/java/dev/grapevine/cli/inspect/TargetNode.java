@@ -54,7 +54,9 @@ final class TargetNode {
             while (true) {
                 socket.getOutputStream().write(client.nextOutput());
                 int count = socket.getInputStream().read(buffer);
-                if (count < 0) throw new IOException(describeClose(address, describeRejection(keyRing != null, handshakeReceived)));
+                if (count < 0)
+                    throw new IOException(
+                            describeClose(address, describeRejection(keyRing != null, handshakeReceived)));
                 handshakeReceived = true;
                 InspectionReport report = client.received(ByteBuffer.wrap(buffer, 0, count));
                 if (report != null) return report;
@@ -64,13 +66,14 @@ final class TargetNode {
         } catch (ConnectException e) {
             throw new IOException("nothing listens at " + hostAndPort + " (" + e.getMessage() + ")");
         } catch (SocketException e) {
-            throw new IOException(describeClose(address, hostAndPort + " reset the connection (" + e.getMessage() + ")"));
+            throw new IOException(
+                    describeClose(address, hostAndPort + " reset the connection (" + e.getMessage() + ")"));
         } catch (MalformedPacketException e) {
             throw new IOException(
                     switch (e.reason()) {
-                        case OTHER_CLUSTER ->
-                            hostAndPort + " is not in cluster \"" + cluster + "\": see --cluster";
-                        case ENCRYPTION_MISMATCH -> hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
+                        case OTHER_CLUSTER -> hostAndPort + " is not in cluster \"" + cluster + "\": see --cluster";
+                        case ENCRYPTION_MISMATCH ->
+                            hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
                         default -> hostAndPort + " does not speak Grapevine's protocol, or another version of it";
                     });
         } catch (RecordingException e) {
@@ -94,7 +97,9 @@ final class TargetNode {
     }
 
     private String describeRejection(boolean encrypted, boolean handshakeReceived) {
-        if (!encrypted) return hostAndPort + " rejected the request: is its cluster named \"" + cluster + "\"? See --cluster";
-        return hostAndPort + (handshakeReceived ? " does not know this key" : " is not encrypted: unset " + KeyOptions.VARIABLE);
+        if (!encrypted)
+            return hostAndPort + " rejected the request: is its cluster named \"" + cluster + "\"? See --cluster";
+        return hostAndPort
+                + (handshakeReceived ? " does not know this key" : " is not encrypted: unset " + KeyOptions.VARIABLE);
     }
 }

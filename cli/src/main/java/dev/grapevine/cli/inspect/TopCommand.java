@@ -55,8 +55,8 @@ public final class TopCommand implements Callable<Integer> {
                 .map(counter -> new Row(
                         counter.getKey(),
                         counter.getValue(),
-                        Numbers.round(
-                                (counter.getValue() - previous.getOrDefault(counter.getKey(), counter.getValue())) / seconds)))
+                        Numbers.round((counter.getValue() - previous.getOrDefault(counter.getKey(), counter.getValue()))
+                                / seconds)))
                 .sorted(Comparator.comparing(Row::perSecond).reversed().thenComparing(Row::counter))
                 .toList();
         previous = report.metrics();

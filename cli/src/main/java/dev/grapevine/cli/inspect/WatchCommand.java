@@ -3,8 +3,8 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cli.ExitCode;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
-import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.cli.output.Page;
+import dev.grapevine.cli.output.PollOptions;
 import dev.grapevine.stack.InspectionReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +42,8 @@ public final class WatchCommand implements Callable<Integer> {
     private @Nullable Map<String, InspectionReport.MemberInfo> lastPoll;
 
     /** The JSON document of one change; {@code before} is the earlier status, null for a new member. */
-    private record Change(String time, String name, @Nullable String before, String status, String address, String why) {}
+    private record Change(
+            String time, String name, @Nullable String before, String status, String address, String why) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -61,12 +62,12 @@ public final class WatchCommand implements Callable<Integer> {
                     report.node() + " knows " + Numbers.count(report.memberCount(), "member") + "; changes follow");
         else compare(previous, current);
         if (output.hasReport())
-            output.writeReport(MembersCommand.page(report)
-                    .records("Events", changes)
-                    .html());
+            output.writeReport(
+                    MembersCommand.page(report).records("Events", changes).html());
     }
 
-    private void compare(Map<String, InspectionReport.MemberInfo> previous, Map<String, InspectionReport.MemberInfo> current) {
+    private void compare(
+            Map<String, InspectionReport.MemberInfo> previous, Map<String, InspectionReport.MemberInfo> current) {
         for (InspectionReport.MemberInfo member : current.values()) {
             InspectionReport.MemberInfo old = previous.remove(member.name());
             if (old == null
@@ -76,10 +77,12 @@ public final class WatchCommand implements Callable<Integer> {
         for (InspectionReport.MemberInfo reaped : previous.values()) printChange(reaped, reaped, REAPED);
     }
 
-    private void printChange(InspectionReport.@Nullable MemberInfo old, InspectionReport.MemberInfo member, String status) {
+    private void printChange(
+            InspectionReport.@Nullable MemberInfo old, InspectionReport.MemberInfo member, String status) {
         String time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
         String why = status.equals(REAPED) ? "" : String.join("", member.why());
-        Change change = new Change(time, member.name(), old == null ? null : old.status(), status, member.address(), why);
+        Change change =
+                new Change(time, member.name(), old == null ? null : old.status(), status, member.address(), why);
         if (output.isJson()) output.print(change, new Page(""));
         else
             output.printLine(Page.event(

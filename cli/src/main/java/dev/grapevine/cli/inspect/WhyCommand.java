@@ -29,10 +29,11 @@ public final class WhyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         InspectionReport report = target.fetchReport(member, output);
         if (report.members().size() != 1)
-            throw output.usageError(report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
+            throw output.usageError(
+                    report.node() + " knows no member '" + member + "': 'grapevine members' lists them");
         InspectionReport.MemberInfo known = report.members().getFirst();
-        Page page =
-                new Page(known.name() + " at " + known.address() + " is " + known.status() + ", according to " + report.node());
+        Page page = new Page(
+                known.name() + " at " + known.address() + " is " + known.status() + ", according to " + report.node());
         known.why().forEach(page::text);
         return output.show(report, page, true);
     }

@@ -84,11 +84,16 @@ public final class Numbers {
 
     /** Parses a non-negative duration: {@code 100ms}, {@code 1s} or {@code 1m30s}. */
     public static final class DurationConverter implements ITypeConverter<Duration> {
-        
 
         @Override
         public Duration convert(String text) {
-            try { long nanos = dev.grapevine.core.GoDuration.parse(text.toLowerCase(Locale.ROOT)); if (nanos >= 0) return Duration.ofNanos(nanos); } catch (IllegalArgumentException malformed) { /* reported below */ } throw new TypeConversionException("'" + text + "' is not a duration such as 100ms or 1s");
+            try {
+                long nanos = dev.grapevine.core.GoDuration.parse(text.toLowerCase(Locale.ROOT));
+                if (nanos >= 0) return Duration.ofNanos(nanos);
+            } catch (IllegalArgumentException malformed) {
+                /* reported below */
+            }
+            throw new TypeConversionException("'" + text + "' is not a duration such as 100ms or 1s");
         }
     }
 

@@ -53,8 +53,7 @@ public class Output {
         @Option(
                 names = "--seed",
                 paramLabel = "N",
-                description =
-                        "Seed of the random generators. Simulations use 1 by default, the demo a random one.")
+                description = "Seed of the random generators. Simulations use 1 by default, the demo a random one.")
         private @Nullable Long seed;
 
         /** Returns {@code --seed}, or a random seed if it is absent. */
@@ -133,7 +132,8 @@ public class Output {
     /** Throws a usage error if the value is outside the inclusive range. */
     public void checkRange(String option, double value, double min, double max) {
         if (!(value >= min && value <= max))
-            throw usageError(option + " must be within " + formatBound(min) + " to " + formatBound(max) + ", not " + formatBound(value));
+            throw usageError(option + " must be within " + formatBound(min) + " to " + formatBound(max) + ", not "
+                    + formatBound(value));
     }
 
     private static String formatBound(double value) {

@@ -95,7 +95,8 @@ public final class Page {
     /** Adds the scalar components of a record as named values, except the excluded ones. */
     public Page summary(Record record, String... excluded) {
         Map<String, @Nullable Object> values = new LinkedHashMap<>();
-        for (RecordComponent component : scalarComponents(record, excluded)) values.put(label(component.getName()), value(record, component));
+        for (RecordComponent component : scalarComponents(record, excluded))
+            values.put(label(component.getName()), value(record, component));
         return summary(values);
     }
 
@@ -202,8 +203,7 @@ public final class Page {
     }
 
     /** One series of a chart. If {@code min} and {@code max} are given, the band between them is shaded. */
-    public record Line(
-            String name, double[] values, boolean dashed, double @Nullable [] min, double @Nullable [] max) {
+    public record Line(String name, double[] values, boolean dashed, double @Nullable [] min, double @Nullable [] max) {
         /** Creates a series without a band. */
         public Line(String name, double[] values, boolean dashed) {
             this(name, values, dashed, null, null);
@@ -250,7 +250,8 @@ public final class Page {
      * @param parent the sender for each of them; -1 for the source
      * @param at the arrival time for each of them
      */
-    public Page propagationChart(String heading, String note, String unit, int nodes, int[] node, int[] parent, double[] at) {
+    public Page propagationChart(
+            String heading, String note, String unit, int nodes, int[] node, int[] parent, double[] at) {
         Map<String, Object> chart = addChart("spread", heading, note);
         chart.put("unit", unit);
         chart.put("nodes", nodes);
@@ -272,7 +273,9 @@ public final class Page {
             branches(root, steps.stream().collect(Collectors.groupingBy(step -> "" + step.from())), "  ", lines);
         }
         lines.stream().limit(maxLines).forEach(this::plain);
-        return lines.size() <= maxLines ? this : plain("  ... and " + (lines.size() - maxLines) + " more: --json has all");
+        return lines.size() <= maxLines
+                ? this
+                : plain("  ... and " + (lines.size() - maxLines) + " more: --json has all");
     }
 
     private static void branches(Step parent, Map<String, List<Step>> children, String indent, List<String> lines) {

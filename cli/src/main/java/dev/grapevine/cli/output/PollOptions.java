@@ -12,10 +12,7 @@ public final class PollOptions {
     @Option(names = "--times", paramLabel = "N", description = "Exit after N polls (default: run until Ctrl-C).")
     private int count;
 
-    @Option(
-            names = "--every",
-            paramLabel = "TIME",
-            description = "Time between polls (default: 1s; 2s for inspect).")
+    @Option(names = "--every", paramLabel = "TIME", description = "Time between polls (default: 1s; 2s for inspect).")
     private Duration interval;
 
     /** Uses this interval unless {@code --interval} is given. */

@@ -57,8 +57,8 @@ final class ClusterPage {
                 .mapToInt(node -> node.name().length())
                 .max()
                 .orElse(0);
-        page.plain("\n" + Output.bold("Who believes what of whom")
-                + ": A alive, s suspect, F failed, L left, . unknown");
+        page.plain(
+                "\n" + Output.bold("Who believes what of whom") + ": A alive, s suspect, F failed, L left, . unknown");
         for (ClusterResult.NodeLine node : result.nodes()) {
             StringBuilder line = new StringBuilder(
                     "  " + node.name() + " ".repeat(width - node.name().length()));

@@ -41,7 +41,8 @@ final class EngineOptions {
         try {
             return new Spark(spark);
         } catch (NoClassDefFoundError absent) {
-            throw output.usageError("--spark needs Spark 4.3 here too: set SPARK_HOME, or run scripts/spark for a trial");
+            throw output.usageError(
+                    "--spark needs Spark 4.3 here too: set SPARK_HOME, or run scripts/spark for a trial");
         }
     }
 }

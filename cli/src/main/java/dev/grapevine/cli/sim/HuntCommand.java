@@ -62,7 +62,8 @@ public final class HuntCommand implements Callable<Integer> {
         try (InterruptHandler interruption = new InterruptHandler()) {
             Hunt.Found found;
             try (Progress progress = output.progress("seeds", seeds)) {
-                found = hunt(interruption.cancelled(), count -> progress.stepTo(done.accumulateAndGet(count, Math::max)));
+                found = hunt(
+                        interruption.cancelled(), count -> progress.stepTo(done.accumulateAndGet(count, Math::max)));
             } catch (ScenarioException wrong) {
                 throw output.usageError(wrong.getMessage());
             }

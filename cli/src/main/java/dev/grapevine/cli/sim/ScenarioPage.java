@@ -50,7 +50,8 @@ final class ScenarioPage {
 
     /** @param chronicle null without drawings */
     static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Chronicle chronicle) {
-        Page page = new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
+        Page page =
+                new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
         page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds())
                 + " s: " + Numbers.format(result.simulatedSeconds() / result.wallSeconds()) + " times real time, "
                 + Numbers.format(result.eventsPerSecond()) + " events a second");

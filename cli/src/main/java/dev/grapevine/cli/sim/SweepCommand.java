@@ -113,7 +113,9 @@ public final class SweepCommand implements Callable<Integer> {
             if (!missing.isEmpty())
                 output.printError("%s of %s to do, about %s"
                         .formatted(
-                                Numbers.format(missing.size()), Numbers.count(sweep.size(), "run"), engines.time(left)));
+                                Numbers.format(missing.size()),
+                                Numbers.count(sweep.size(), "run"),
+                                engines.time(left)));
             try (Engine engine = engines.open(output);
                     Progress progress = output.progress("sweep", Math.round(left * 1000))) {
                 double[] done = {0, 0};

@@ -78,7 +78,8 @@ public final class WhatIfCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         RecordedDay day;
         try {
-            day = ClusterReplay.of(recording, KeyFinder.among(keys.load(output))).day();
+            day = ClusterReplay.of(recording, KeyFinder.among(keys.load(output)))
+                    .day();
         } catch (MissingKeyException missing) {
             throw output.usageError(missing.getMessage() + " (give it with --key-file)");
         } catch (RecordingException bad) {
@@ -99,7 +100,8 @@ public final class WhatIfCommand implements Callable<Integer> {
                     .nodes();
         Run.@Nullable Result[] results = new Run.Result[runs.size()];
         try (InterruptHandler interruption = new InterruptHandler()) {
-            new Threads(runs.size()).run(runs, interruption.cancelled()::get, (index, result) -> results[index] = result);
+            new Threads(runs.size())
+                    .run(runs, interruption.cancelled()::get, (index, result) -> results[index] = result);
             List<Day> days = new ArrayList<>(
                     List.of(Day.of("what happened", new ArrayList<@Nullable Double>(real.values()), "")));
             String[] names = {"the same, simulated", "what if"};

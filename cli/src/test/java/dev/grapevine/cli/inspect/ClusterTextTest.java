@@ -33,8 +33,10 @@ class ClusterTextTest {
 
     @Test
     void membersOfAnotherClusterHaveNoPowerOverTheTerminal() {
-        MemberInfo hostile = new MemberInfo("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
-        InspectionSnapshot view = new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
+        MemberInfo hostile =
+                new MemberInfo("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
+        InspectionSnapshot view =
+                new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
         assertThat(printed(view)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
         assertThat(printed(view, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
     }
@@ -53,7 +55,8 @@ class ClusterTextTest {
         List<MemberInfo> members = Stream.of("a\nforged  alive", "b".repeat(10_000), "c")
                 .map(name -> new MemberInfo(name, "10.0.0.1:1", "alive", Map.of()))
                 .toList();
-        List<ClusterEvent> events = List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
+        List<ClusterEvent> events =
+                List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
         InspectionSnapshot view = new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
         assertThat(printed(view).lines())
                 .noneMatch(line -> line.startsWith("forged"))
@@ -64,7 +67,9 @@ class ClusterTextTest {
     @Test
     void eachDoubtedMemberHasARowAsOnThePage() {
         List<MemberView> views = List.of(
-                MemberView.of("a", Map.of("c", "failed")), MemberView.of("b", Map.of("c", "suspect")), MemberView.unreachable("c", "refused"));
+                MemberView.of("a", Map.of("c", "failed")),
+                MemberView.of("b", Map.of("c", "suspect")),
+                MemberView.unreachable("c", "refused"));
         assertThat(printed(new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(), views, List.of(), List.of())))
                 .containsPattern("member +for a +for b\\Rc +failed +suspect")
                 .contains("No answer from c: refused");
@@ -74,7 +79,8 @@ class ClusterTextTest {
     void eachEventShowsItsEvidence() {
         ClusterEvent failed = new ClusterEvent(
                 "2026-01-01T00:00:00Z", "failed", "b", "a majority gave up b", List.of("a suspected it", "c too"));
-        InspectionSnapshot view = new InspectionSnapshot("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
+        InspectionSnapshot view =
+                new InspectionSnapshot("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
         assertThat(printed(view))
                 .containsSubsequence("2026-01-01T00:00:00Z", "a majority gave up b", "a suspected it", "c too");
     }

@@ -3,9 +3,9 @@ package dev.grapevine.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.Browser;
 import dev.grapevine.agent.http.ClusterEvent;
-import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import java.net.InetSocketAddress;
@@ -65,9 +65,12 @@ class TapPageTest {
 
             String hostile = "</script><b>?%/x";
             List<MemberInfo> many = new ArrayList<>(List.of(seen(hostile, "failed", "web")));
-            for (int i = 1; i < 1_000; i++) many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
+            for (int i = 1; i < 1_000; i++)
+                many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
             List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
-            Files.writeString(report, InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
+            Files.writeString(
+                    report,
+                    InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
             browser.open(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
             assertThat(browser.run("'' + document.querySelectorAll('#map .dot').length"))
