@@ -1,4 +1,4 @@
-/** Tests of your own code on a simulated cluster. */
+/** Deterministic simulation testing for applications built on Grapevine. */
 module dev.grapevine.testkit {
     requires transitive dev.grapevine;
     requires transitive dev.grapevine.core;

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Statistics over a number that each node may have: sum, mean, extremes and quantiles. No node collects the values.
- * Each node averages with one random peer every half second, so that all nodes know the result every fifteen seconds.
- *
+ * Cluster-wide statistics over one number per node: sum, mean, min, max and quantiles. Computed by gossip-based
+ * averaging, without a coordinator: each node averages with one random peer every 500 ms, and every node gets a new
+ * result every 15 seconds.
  * <pre>{@code
  * node.aggregate("load").contribute(0.7);
  * node.aggregate("load").onResult(load -> System.out.println(load.mean() + " of " + load.count()));
@@ -28,15 +28,15 @@ public final class Aggregate {
         this.listeners = listeners;
     }
 
-    /** The name of this aggregate. */
+    /** Returns the name of this aggregate. */
     public String name() {
         return name;
     }
 
     /**
-     * Sets this node's value. A new value appears within two results, a changed one in the second.
+     * Sets this node's value. It is reflected in the second result from now at the latest.
      *
-     * @param value finite
+     * @param value must be finite
      */
     public CompletableFuture<Void> contribute(double value) {
         return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(done -> {});
@@ -48,8 +48,8 @@ public final class Aggregate {
     }
 
     /**
-     * The last result. Before the first one is complete, an intermediate result with {@code epoch} 1 and few {@code
-     * cycles}. Fails with {@link RefusedException} if this node knows of no value.
+     * Returns the latest result. Until the first epoch completes, this is an intermediate result with {@code epoch} 1
+     * and few {@code cycles}. Fails with {@link RefusedException} if this node knows of no contribution.
      */
     public CompletableFuture<AggregateResult> read() {
         return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);

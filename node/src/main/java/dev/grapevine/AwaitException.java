@@ -1,6 +1,9 @@
 package dev.grapevine;
 
-/** A wait ended without success, after its timeout or by an interrupt. The message describes the state at that time. */
+/**
+ * Thrown when a blocking wait for the cluster times out or is interrupted. The message describes the state at that
+ * time.
+ */
 public final class AwaitException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

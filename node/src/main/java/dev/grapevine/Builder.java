@@ -42,10 +42,10 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a node. The defaults suit one data centre. Not thread-safe; use a separate builder for each node. */
+/** Configures and starts a node. The defaults suit a single data center. Not thread-safe; use one builder per node. */
 public final class Builder {
-    private static final int MAX_INBOUND_STREAMS = 1_100; // more than the machine allows
-    private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message, and what waits behind it
+    private static final int MAX_INBOUND_STREAMS = 1_100; // above the protocol's own limit
+    private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message plus the data queued behind it
     private static final String GENERATOR = "L64X128MixRandom";
     private static final int DEFAULT_PORT = 7946;
 
@@ -79,8 +79,8 @@ public final class Builder {
     }
 
     /**
-     * The name of the cluster, by default {@code default}. Nodes drop packets of other clusters before they decode
-     * them.
+     * Sets the cluster name; the default is {@code default}. Packets from other clusters are dropped before they are
+     * decoded.
      */
     public Builder cluster(String cluster) {
         if (cluster.isBlank()) throw new IllegalArgumentException("the cluster has no name: is its variable set?");
@@ -88,15 +88,15 @@ public final class Builder {
         return this;
     }
 
-    /** Timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
+    /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
     public Builder profile(Profile profile) {
         this.profile = profile;
         return this;
     }
 
     /**
-     * Time between two probes, each of which asks one member whether it lives; by default the profile's (lan: 1 s). A
-     * longer time costs less and finds crashes later: {@code grapevine sim sweep} shows by how much.
+     * Sets the failure detector's probe interval; the default comes from the profile (LAN: 1 s). A longer interval
+     * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
      */
     public Builder probe(Duration interval) {
         this.probe = positive(interval);
@@ -104,8 +104,9 @@ public final class Builder {
     }
 
     /**
-     * How long a suspect may stay silent before it counts as failed, in a cluster of ten; larger clusters wait longer. By
-     * default the profile's (lan: 400 ms). A longer time spares nodes that pause, and finds crashes later.
+     * Sets how long a suspect has to refute before it is declared failed, in a cluster of ten; the timeout grows with
+     * the cluster size. The default comes from the profile (LAN: 400 ms). A longer timeout tolerates longer pauses and
+     * detects crashes later.
      */
     public Builder suspicion(Duration time) {
         this.suspicion = positive(time);
@@ -113,10 +114,10 @@ public final class Builder {
     }
 
     /**
-     * Learns for how long members pause or are cut off, and waits so long before it suspects them: phi accrual. Without
-     * it, each member has half a {@link #probe} period to answer.
+     * Enables the phi accrual failure detector (Hayashibara et al., 2004), which adapts the time until a suspicion to
+     * the delays observed for each member. Without it, a member has half a {@link #probe} to respond.
      *
-     * @param threshold {@code > 0}; 8 is usual. The time until a suspicion is proportional to it
+     * @param threshold {@code > 0}, typically 8; the time until a suspicion is proportional to it
      */
     public Builder phiAccrual(double threshold) {
         if (!(threshold > 0)) throw new IllegalArgumentException("a threshold of " + threshold + " is not positive");
@@ -130,8 +131,8 @@ public final class Builder {
     }
 
     /**
-     * How long the cluster remembers a failed member; the default is three days. After that the member is forgotten
-     * with everything that belongs to it, and an event reports this. The shortest time in the cluster counts.
+     * Sets how long a failed member stays in the member list; the default is three days. It is then reaped together
+     * with its state, and an event reports this. The shortest setting in the cluster applies.
      */
     public Builder forgetFailedAfter(Duration time) {
         this.forgetFailed = positive(time);
@@ -139,9 +140,9 @@ public final class Builder {
     }
 
     /**
-     * Lets the node know a few neighbours instead of every member. This works for clusters of any size, if all their
-     * nodes use it. Rumors, topics and aggregates still reach everybody. Features that need a list of all members are
-     * refused.
+     * Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the
+     * cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full member
+     * list are rejected.
      */
     public Builder partialView() {
         this.partial = true;
@@ -149,11 +150,11 @@ public final class Builder {
     }
 
     /**
-     * Where to listen for datagrams and streams. The default is {@code 127.0.0.1:0}: only this computer, on any free
+     * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
      * port.
      *
-     * @param address {@code 10.0.0.5}, {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
-     * @throws IllegalArgumentException if it is not a literal address
+     * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
+     * @throws IllegalArgumentException if it is not an IP literal
      */
     public Builder bind(String address) {
         this.bind = literal(address, DEFAULT_PORT);
@@ -161,12 +162,12 @@ public final class Builder {
     }
 
     /**
-     * The address at which others reach this node, if it differs from the bound one. A node bound to all addresses
-     * first announces a private one, if possible on the interface of the default route. Later it announces the one that
-     * a peer reports.
+     * Sets the address advertised to other members, if it differs from the bind address. A node bound to the wildcard
+     * address starts by advertising a private address, preferably on the interface of the default route, and switches
+     * to the address that a peer observes.
      *
-     * @param address {@code 10.0.0.5:7946}, the name of an interface such as {@code eth0}, or {@code host:7946}, which
-     *     is looked up again and again; the default port is the bound one
+     * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
+     *     re-resolved periodically; the default port is the bound port
      * @throws IllegalArgumentException if it is none of these
      */
     public Builder advertise(String address) {
@@ -177,10 +178,10 @@ public final class Builder {
     }
 
     /**
-     * Members to join, {@code host:port} or {@code [v6]:port}; one string may contain several, separated by commas. The
-     * default port is this node's own. The node looks names up repeatedly and never stops trying.
+     * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
+     * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
      *
-     * @throws IllegalArgumentException if one is malformed or empty; the message explains the reason
+     * @throws IllegalArgumentException if a seed is malformed or empty
      */
     public Builder seeds(String... seeds) {
         for (String seed : seeds)
@@ -189,27 +190,31 @@ public final class Builder {
     }
 
     /**
-     * Attributes of this node that all members see.
+     * Sets this node's tags, which are visible to all members.
      *
-     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the tag {@code
-     *     weight} is no weight for a {@link Ring}
+     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
+     *     is not a valid {@link Ring} weight
      */
     public Builder tags(Map<String, String> tags) {
         this.tags = Participants.ownTags(tags);
         return this;
     }
 
-    /** Encrypts every packet with this key of 32 bytes, by AES-256-GCM. All nodes of a cluster need the same key. */
+    /**
+     * Encrypts all traffic with AES-256-GCM. All nodes of a cluster need the same key.
+     *
+     * @param key 32 bytes
+     */
     public Builder key(byte[] key) {
         this.keys = KeyRing.of(key);
         return this;
     }
 
     /**
-     * Like {@link #key(byte[])}, with the key as text. {@code grapevine keygen} makes one.
+     * Like {@link #key(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
      *
      * @param base64 32 bytes in Base64
-     * @throws IllegalArgumentException if it is not; the message does not repeat the text
+     * @throws IllegalArgumentException if it is invalid; the message does not include the key
      */
     public Builder key(String base64) {
         Objects.requireNonNull(base64, "the key is null: is its variable set?");
@@ -226,8 +231,8 @@ public final class Builder {
     }
 
     /**
-     * Sends packets without encryption although the address is not loopback. Everybody on the network can then read and
-     * forge them. Without this, a node outside loopback needs a key to start.
+     * Allows unencrypted traffic on a non-loopback address, where anyone on the network can read and forge packets.
+     * Without this, such a node fails to start unless it has an encryption key.
      */
     public Builder inClearOnTheNetwork() {
         this.clearText = true;
@@ -235,8 +240,8 @@ public final class Builder {
     }
 
     /**
-     * Where to store members, the generation and this node's state for the next start. By default nothing is stored.
-     * Each node needs its own directory.
+     * Persists the node's generation, peer addresses and replicated state in this directory, across restarts. By
+     * default nothing is persisted. Each node needs its own directory.
      */
     public Builder directory(Path directory) {
         this.directory = directory;
@@ -244,36 +249,36 @@ public final class Builder {
     }
 
     /**
-     * How long after a write it is forced to the disk of the {@link #directory}; the default is a second. With zero, a
-     * write counts as stored only after that. A killed process loses nothing either way; a power failure loses writes
-     * that were not forced.
+     * Sets the maximum delay between a write and its fsync in the {@link #directory}; the default is one second. Zero
+     * syncs every batch of writes at once. This bounds what a power failure can lose; a process crash loses nothing
+     * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
      */
     public Builder sync(Duration sync) {
         this.sync = sync;
         return this;
     }
 
-    /** Which side sends news in an exchange of rumors; the default is push-pull. */
+    /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
     public Builder exchange(Exchange exchange) {
         this.exchange = exchange;
         return this;
     }
 
-    /** Number of random members in each exchange of rumors, {@code 1..32}; the default is 1. */
+    /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
     public Builder fanout(int fanout) {
         this.fanout = fanout;
         return this;
     }
 
-    /** Time between exchanges of rumors, {@code > 0}; the default is the profile's gossip interval (lan: 200 ms). */
+    /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
     public Builder interval(Duration interval) {
         this.interval = positive(interval);
         return this;
     }
 
     /**
-     * Runs the listeners; by default a virtual thread that lives while there are events. The node never waits for it:
-     * the executor may block, or run tasks on the calling thread.
+     * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
+     * may block or run tasks on the calling thread.
      */
     public Builder executor(Executor executor) {
         this.executor = executor;
@@ -281,7 +286,7 @@ public final class Builder {
     }
 
     /**
-     * Most bytes of topic messages that this node keeps for members that lack them; the default is 32 MiB.
+     * Limits the memory for topic messages retained for retransmission; the default is 32 MiB.
      *
      * @throws IllegalArgumentException if less than 2 MiB
      */
@@ -291,8 +296,8 @@ public final class Builder {
     }
 
     /**
-     * Most bytes that replicated state may send per second on average; the default is 1 MiB. Small and new entries go
-     * first.
+     * Limits the average bandwidth of state replication; the default is 1 MiB per second. Small and recent entries have
+     * priority.
      *
      * @throws IllegalArgumentException if less than 1024
      */
@@ -315,8 +320,8 @@ public final class Builder {
     }
 
     /**
-     * Refuses the questions of tools such as {@code grapevine members --at}. By default the node answers whoever has the
-     * cluster's key, and in a cluster without a key whoever can connect to it.
+     * Rejects inspection requests from tools such as {@code grapevine members --addr}. By default the node responds to
+     * any client that has the encryption key, or to any client at all in an unencrypted cluster.
      */
     public Builder refuseInspection() {
         this.inspectable = false;
@@ -324,8 +329,7 @@ public final class Builder {
     }
 
     /**
-     * Records everything that this node receives, up to 64 MiB, so that {@code grapevine replay} can repeat the run
-     * exactly.
+     * Records all inputs of this node, up to 64 MiB, so that {@code grapevine replay} can reproduce the run exactly.
      */
     public Builder record(Path directory) {
         this.recording = RecorderSettings.in(directory);
@@ -333,8 +337,8 @@ public final class Builder {
     }
 
     /**
-     * Records up to {@code maxBytes}, at least 1 MiB. Beyond that the oldest part is deleted, and an exact replay is no
-     * longer possible.
+     * Like {@link #record(Path)}, with a size limit of at least 1 MiB. Beyond the limit the oldest segment is deleted,
+     * and exact replay is no longer possible.
      */
     public Builder record(Path directory, long maxBytes) {
         this.recording = RecorderSettings.in(directory).withRingBytes(maxBytes);
@@ -353,22 +357,20 @@ public final class Builder {
     /**
      * Binds the sockets and starts the node.
      *
-     * @throws UncheckedIOException if the address cannot be bound or the directory is not usable; the message explains
-     *     which
-     * @throws IllegalArgumentException if settings contradict each other or exceed a limit
+     * @throws UncheckedIOException if the address cannot be bound or the data directory is unusable
+     * @throws IllegalArgumentException if settings conflict or exceed a limit
      */
     public Grapevine start() {
         return in(place -> run(place, node -> {}));
     }
 
     /**
-     * Starts the node like {@link #start()}.
+     * Like {@link #start()}, with a callback for registering listeners and handlers.
      *
-     * @param first called with the node before any listener receives an event, so that the listeners it adds miss
-     *     nothing
+     * @param first called with the node before any event is delivered, so the listeners it adds miss nothing
      */
     public Grapevine start(Consumer<? super Grapevine> first) {
-        Subscription all = listeners.add(event -> {}); // without any listener, events would be dropped
+        Subscription all = listeners.add(event -> {}); // events are dropped while there is no listener
         try {
             return in(place -> run(place, first));
         } finally {
@@ -481,7 +483,7 @@ public final class Builder {
         }
     }
 
-    /** Restores the stored state as the first inputs, before other nodes or the application can reach the node. */
+    /** Replays the persisted state as the machine's first inputs, before peers or the application can reach it. */
     private void restore(StateReplica state, Machine machine, long epochMillis, NodeStore store) {
         Effects effects = new Effects();
         machine.handle(new Input.WallClock(epochMillis), 0, effects);
@@ -493,7 +495,7 @@ public final class Builder {
         });
     }
 
-    /** The name under which others reach this node, if it is advertised by one. */
+    /** Resolves the advertised host or interface name; returns null if an IP literal or nothing is advertised. */
     private @Nullable OwnName named(Place place) {
         if (advertised == null || Address.parse(advertised, 0) != null) return null;
         if (place.isSimulated())

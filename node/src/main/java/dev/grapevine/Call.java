@@ -9,9 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A call from another member, passed to the handler with its name; see {@link Grapevine#onCall}. */
+/** An incoming RPC request, passed to the handler registered with {@link Rpc#onRequest}. */
 public final class Call {
-    private static final int MOST_WORDS = 10_000; // characters of a failure
+    private static final int MOST_WORDS = 10_000;
 
     private final Called called;
     private final Driver driver;
@@ -22,31 +22,34 @@ public final class Call {
         this.driver = driver;
     }
 
-    /** The name of the calling member. */
+    /** Returns the name of the member that sent the request. */
     public String caller() {
         return called.caller();
     }
 
-    /** The key for {@link Grapevine#askOwner}; empty if the caller named this member. */
+    /**
+     * Returns the key passed to {@link Rpc#requestOwner}; empty if the request was addressed to this member by name.
+     */
     public String key() {
         return called.key();
     }
 
-    /** The payload of the call. */
+    /** Returns a copy of the payload. */
     public byte[] bytes() {
         return called.payload().clone();
     }
 
-    /** The payload as UTF-8. */
+    /** Returns the payload decoded as UTF-8. */
     public String text() {
         return new String(called.payload(), StandardCharsets.UTF_8);
     }
 
     /**
-     * Answers with up to 16 MiB. Call this at most once.
+     * Sends the response.
      *
-     * @throws IllegalArgumentException if the answer is larger
-     * @throws IllegalStateException if the call was answered
+     * @param bytes up to 16 MiB
+     * @throws IllegalArgumentException if the response is larger
+     * @throws IllegalStateException if a response was already sent
      */
     public void answer(byte[] bytes) {
         Calls.check("an answer", Objects.requireNonNull(bytes, "the answer is null"));
@@ -55,7 +58,7 @@ public final class Call {
         end(Outcome.ANSWERED, bytes.clone());
     }
 
-    /** Answers with a text. */
+    /** Sends a UTF-8 string as the response; see {@link #answer(byte[])}. */
     public void answer(String text) {
         answer(Objects.requireNonNull(text, "the answer is null").getBytes(StandardCharsets.UTF_8));
     }
@@ -82,7 +85,7 @@ public final class Call {
                 words.substring(0, Math.min(words.length(), MOST_WORDS)).getBytes(StandardCharsets.UTF_8));
     }
 
-    // The machine refuses a late answer, which nobody needs.
+    // Fire and forget: the machine drops a response that is too late.
     private void end(Outcome outcome, byte[] payload) {
         driver.post(new CallCommand.Reply(called, outcome, payload));
     }

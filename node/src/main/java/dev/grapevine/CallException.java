@@ -1,24 +1,24 @@
 package dev.grapevine;
 
-/** A call ended without an answer. */
+/** An RPC request failed; {@link #reason} says why. */
 public final class CallException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** Why a call ended without an answer. */
+    /** Why a request failed. */
     public enum Reason {
-        /** The member has no handler of that name. */
+        /** The member has no handler with that name. */
         NO_HANDLER("has no such handler"),
-        /** The handler threw an exception, or too many answers wait for this caller; the message says which. */
+        /** The handler threw an exception, or too many responses are queued for this sender; see the message. */
         FAILED("could not handle the call"),
-        /** Too many calls wait for their handlers at that member. */
+        /** Too many requests are queued at that member. */
         BUSY("is busy"),
-        /** The member does not own the key, or nobody does. */
+        /** The member does not own the key, or the key has no owner. */
         NOT_OWNER("does not own the key"),
-        /** The member left or failed. It may have handled the call. */
+        /** The member left or failed. It may have handled the request. */
         GONE("is gone"),
-        /** The member has restarted. Its earlier process may have handled the call. */
+        /** The member restarted. Its previous process may have handled the request. */
         RESTARTED("has restarted"),
-        /** No answer came in time. The member may have handled the call, or may still do so. */
+        /** No response arrived in time. The member may have handled the request, or may still do so. */
         TIMED_OUT("did not answer in time");
 
         private final String words;
@@ -35,13 +35,13 @@ public final class CallException extends RuntimeException {
         this.reason = reason;
     }
 
-    /** Nobody owns the key. */
+    /** For a key without an owner. */
     CallException(Ring ring, String key) {
         super("nobody owns " + key + " in the " + ring);
         this.reason = Reason.NOT_OWNER;
     }
 
-    /** Why there is no answer. */
+    /** Returns why the request failed. */
     public Reason reason() {
         return reason;
     }

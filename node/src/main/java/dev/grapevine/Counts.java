@@ -9,11 +9,11 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.util.Locale;
 import java.util.Map;
 
-/** Names for a machine's counters. */
+/** Collects a node's protocol counters and gauges under their metric names. */
 final class Counts {
     private Counts() {}
 
-    /** Adds the counters of a node. Called on its loop. */
+    /** Adds the node's metrics to {@code all}. Must be called on the event loop. */
     static void node(NodeMachine machine, Map<String, Long> all) {
         long[] members = new long[Status.values().length];
         for (Member member : machine.membership().members())

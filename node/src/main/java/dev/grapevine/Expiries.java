@@ -15,19 +15,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the services of failed members expire. The table of members does not say since when one has failed. So a
- * node that was not there asks others how long ago that was, which needs no common clock.
+ * Expires the services of failed members. The member list does not record when a member failed, so a node that did not
+ * witness the failure asks its peers for the age of the failure. Using an age avoids depending on synchronized clocks.
  */
 final class Expiries {
-    private static final String HANDLER = "grapevine/failed-for"; // takes a name; answers milliseconds, or nothing
-    private static final long LOOK_NANOS = 60_000_000_000L; // longest time between two looks at a member
-    private static final long RETRY_NANOS = 10_000_000_000L; // while this node lacks a member, or the age of a failure
-    private static final int ASKED = 3; // members at a time: some may be new themselves, or of an earlier release
+    private static final String HANDLER = "grapevine/failed-for"; // request: a member name; response: milliseconds, or empty
+    private static final long LOOK_NANOS = 60_000_000_000L; // maximum interval between checks of a member
+    private static final long RETRY_NANOS = 10_000_000_000L; // while the member or the age of its failure is unknown
+    private static final int ASKED = 3; // several, since a peer may be new itself or run an older release
 
     private static final class Failure {
         long sinceNanos;
-        boolean isDated; // whether this node has seen it happen, or another one has told when
-        long askNanos; // when it may ask again
+        boolean isDated; // whether this node saw the failure or learned its age from a peer
+        long askNanos; // earliest time of the next request
         int questions;
 
         Failure(long nowNanos, boolean isDated) {
@@ -43,7 +43,7 @@ final class Expiries {
     private final Driver driver;
     private final Services services;
     private final Map<String, Failure> failures = new HashMap<>(); // by member; guarded by this
-    private final Map<String, Look> looks = new HashMap<>(); // one for each member at most; guarded by this
+    private final Map<String, Look> looks = new HashMap<>(); // at most one per member; guarded by this
 
     Expiries(Grapevine node, Driver driver, Services services) {
         this.node = node;
@@ -51,7 +51,7 @@ final class Expiries {
         this.services = services;
     }
 
-    /** From now on this node tells others since when a member has failed. */
+    /** Registers the RPC handler that reports the age of a member's failure. */
     void answerOthers() {
         node.onCall(HANDLER, call -> call.answer(failedMillis(call.text())));
     }
@@ -61,7 +61,7 @@ final class Expiries {
         return failure == null ? "" : String.valueOf((driver.nowNanos() - failure.sinceNanos) / 1_000_000);
     }
 
-    /** Returns whether a failure has begun or ended. */
+    /** Tracks a membership change. Returns whether the member failed or recovered. */
     synchronized boolean note(MemberChanged change) {
         String name = change.member().name();
         if (change.kind() != Kind.FAILED) return failures.remove(name) != null;
@@ -69,7 +69,7 @@ final class Expiries {
         return true;
     }
 
-    /** Drops the failures that have ended, for a node that has missed events. */
+    /** Drops the records of members that are no longer failed. Needed after events were lost. */
     synchronized void keepOnly(List<Member> members) {
         Map<String, Failure> before = new HashMap<>(failures);
         failures.clear();
@@ -80,12 +80,13 @@ final class Expiries {
     }
 
     /**
-     * Plans another look if the service may expire later. Nothing expires at a lone node, which may be cut off itself.
+     * Returns whether a service has expired, and schedules another check if it may expire later. A node without live
+     * peers expires nothing, since it may be the one that is partitioned.
      *
-     * @param member the owner; null if its facts have come before it
+     * @param member the owner; null if its node state arrived before its membership record
      */
     synchronized boolean isOver(Duration expiry, String owner, @Nullable Member member) {
-        if (member == null) plan(owner, RETRY_NANOS); // no event tells of a member that is first heard of as failed
+        if (member == null) plan(owner, RETRY_NANOS); // a member first learned of as failed causes no event
         if (member == null || member.status() != Status.FAILED) return false;
         long now = driver.nowNanos();
         Failure failure = failures.computeIfAbsent(owner, none -> new Failure(now, false));
@@ -97,7 +98,7 @@ final class Expiries {
         return false;
     }
 
-    /** Makes sure that the services of a member are read again within this time. */
+    /** Ensures that the member's services are re-evaluated within {@code nanos}. */
     private void plan(String owner, long nanos) {
         Look planned = looks.get(owner);
         long atNanos = driver.nowNanos() + nanos;
@@ -117,7 +118,7 @@ final class Expiries {
         services.refreshAll(owner);
     }
 
-    /** Asks those first that have run for longest, and the next ones if they do not know. */
+    /** Asks peers for the age of the failure, oldest peers first; each retry asks the next ones. */
     private void ask(String owner, Failure failure) {
         List<Member> others = node.members().stream()
                 .filter(each -> each.isLive() && !each.name().equals(node.name()))
@@ -130,7 +131,7 @@ final class Expiries {
     }
 
     private void told(String owner, Failure failure, String millis) {
-        if (!millis.matches("[0-9]{1,12}")) return; // some thirty years at most
+        if (!millis.matches("[0-9]{1,12}")) return; // about thirty years at most
         synchronized (this) {
             failure.sinceNanos = Math.min(failure.sinceNanos, driver.nowNanos() - Long.parseLong(millis) * 1_000_000);
             failure.isDated = true;

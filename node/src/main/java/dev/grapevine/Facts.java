@@ -15,18 +15,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Facts about nodes: each node owns a map that only it writes and all nodes read. A node's facts disappear when it is
- * no longer a member; those of a crashed node stay until it is forgotten. Reads are local.
- *
+ * Per-node key-value state, as in Scuttlebutt or Cassandra's endpoint state: each node writes only its own map, and
+ * every node can read all maps. Reads are local. A node's state is deleted when it leaves; a crashed node's state stays
+ * until the node is reaped.
  * <pre>{@code
- * node.facts().put("role", "primary");
- * Optional<String> role = other.facts().text("node-1", "role");
+ * node.state().nodeState().put("role", "primary");
+ * Optional<String> role = other.state().nodeState().getString("node-1", "role");
  * }</pre>
  */
 public final class Facts {
-    /** A fact changed; {@code bytes} is null if it was removed. */
+    /** A changed entry; {@code bytes} is null if it was deleted. */
     public record Change(String owner, String key, byte @Nullable [] bytes) {
-        /** The bytes as UTF-8; null if the fact was removed. */
+        /** Returns the value decoded as UTF-8; null if the entry was deleted. */
         public @Nullable String text() {
             return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
         }
@@ -39,22 +39,22 @@ public final class Facts {
     }
 
     /**
-     * Sets a fact of this node.
+     * Sets a key in this node's state.
      *
      * @param key at most 255 bytes of UTF-8
      * @param value at most 16 MiB
-     * @return the update once it is made; fails with a message about the limit if one is exceeded
+     * @return completes when the write is applied locally; fails if a limit is exceeded
      */
     public CompletableFuture<Update> put(String key, byte[] value) {
         return write(key, value);
     }
 
-    /** Sets a fact of this node to a text. */
+    /** Sets a key in this node's state to a UTF-8 string. */
     public CompletableFuture<Update> put(String key, String text) {
         return write(key, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Removes a fact of this node. */
+    /** Deletes a key from this node's state. */
     public CompletableFuture<Update> remove(String key) {
         return write(key, null);
     }
@@ -63,17 +63,17 @@ public final class Facts {
         return replica.write(() -> StateKey.fact(replica.owner(), key), value, null, false);
     }
 
-    /** A fact as this node knows it. */
+    /** Returns the value of a key in a node's state, from the local replica. */
     public Optional<byte[]> get(String owner, String key) {
         return replica.latest(StateKey.fact(owner, key));
     }
 
-    /** A fact as a text. */
+    /** Returns the value of a key in a node's state, decoded as UTF-8. */
     public Optional<String> text(String owner, String key) {
         return get(owner, key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
-    /** One fact of each of these nodes, as a text; nodes without it are left out. */
+    /** Returns one key's value for each of these nodes, by node name; nodes without the key are omitted. */
     Map<String, String> texts(List<Member> owners, String key) {
         return replica.read(store -> {
             Map<String, String> texts = new LinkedHashMap<>();
@@ -85,7 +85,7 @@ public final class Facts {
         });
     }
 
-    /** All facts of a node, by key. */
+    /** Returns a copy of a node's entire state, by key. */
     public Map<String, byte[]> of(String owner) {
         return replica.read(store -> {
             Map<String, byte[]> facts = new LinkedHashMap<>();
@@ -98,8 +98,8 @@ public final class Facts {
     }
 
     /**
-     * Adds a listener for changes. It receives the changes of one owner in order, without those that were overwritten
-     * on the way. A value above 1 KiB arrives once it is complete.
+     * Adds a listener for changes. Changes of one owner arrive in order; intermediate values may be skipped. A value
+     * above 1 KiB is reported once it has been transferred completely.
      *
      * @param prefix of the keys; empty for all
      */
@@ -107,12 +107,12 @@ public final class Facts {
         return listen(key -> key.name().startsWith(prefix), listener);
     }
 
-    /** Adds a listener for one key of all owners. */
+    /** Adds a listener for one key on all nodes. */
     public Subscription listenToKey(String key, Consumer<? super Change> listener) {
         return listen(each -> each.name().equals(key), listener);
     }
 
-    /** Adds a listener for one fact of one node. */
+    /** Adds a listener for one key on one node. */
     public Subscription listenToKey(String owner, String key, Consumer<? super Change> listener) {
         return listen(StateKey.fact(owner, key)::equals, listener);
     }

@@ -16,13 +16,13 @@ import jdk.jfr.StackTrace;
 import jdk.jfr.Timespan;
 
 /**
- * Events for Java Flight Recorder: what a node decided about others, beside the garbage collections and threads of its
- * own process. They cost nothing while no recording runs, and their classes are loaded when the first one happens.
+ * Java Flight Recorder events, so that failure detector decisions can be correlated with GC pauses and thread activity.
+ * They cost nothing unless a recording is running.
  */
 final class FlightEvents {
     private FlightEvents() {}
 
-    /** What a node learned about a member. */
+    /** A member's status changed. */
     @Name("dev.grapevine.Verdict")
     @Label("Verdict on a Member")
     @Description("A member is suspected, failed, refuted a suspicion, left, restarted or returned")
@@ -46,7 +46,7 @@ final class FlightEvents {
         String source = "";
     }
 
-    /** The process did not run for a while. */
+    /** The process was paused. */
     @Name("dev.grapevine.Pause")
     @Label("Pause of the Process")
     @Description("The node did not run for a while, so it doubts its own verdicts")
@@ -61,7 +61,7 @@ final class FlightEvents {
         long lost;
     }
 
-    /** The node is cut off, or has found the others again. */
+    /** The node became isolated, or its isolation ended. */
     @Name("dev.grapevine.Isolation")
     @Label("Isolation of the Node")
     @Description("Nobody answers, or somebody answers again")
@@ -80,7 +80,7 @@ final class FlightEvents {
     }
 
     static void happened(String node, Event event) {
-        if (!FlightRecorder.isInitialized()) return; // an event loads more than a hundred classes
+        if (!FlightRecorder.isInitialized()) return; // avoids initializing JFR in processes that do not use it
         switch (event) {
             case MemberChanged change
             when change.kind() != Kind.JOINED && change.kind() != Kind.UPDATED -> {

@@ -40,30 +40,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a cluster. It knows which members are alive and why, sends messages to them, and shares state with them.
- *
+ * A cluster node: SWIM membership and failure detection, pub/sub ({@link #topic}), replicated CRDTs ({@link #state}),
+ * RPC ({@link #rpc}), sharding ({@link #ring}) and service discovery ({@link #services}).
  * <pre>{@code
  * try (Grapevine a = Grapevine.start("a"); Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
- *     b.onRumor(rumor -> System.out.println(rumor.text()));
+ *     b.onRumor(rumor -> System.out.println(rumor.asString()));
  *     b.awaitMembers(2, Duration.ofSeconds(5));
  *     a.gossip("Secret Code: 1234");
  * }
- * }</pre>
- *
- * <p>Thread-safe. Listeners run one at a time, in order, on a separate thread. They may block and may call the node.
- * Methods that return a future never block. The future fails with {@link RefusedException} if the node refuses, with
- * {@link IllegalArgumentException} if an argument exceeds a documented limit, and with {@link
- * java.util.concurrent.RejectedExecutionException} if the node is closed or too many calls wait.
- *
- * <p>A node's threads are daemons, so the node ends when the program's {@code main} returns. {@link #close} informs the
- * other members; call it in a shutdown hook or let a framework do so.
+ * }</pre> <p>Thread-safe. Application code never runs on the event loop. Listeners are called one at a time and in order; they may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future fails with {@link RefusedException} if the node rejects the operation, with {@link IllegalArgumentException} if an argument exceeds a documented limit, and with {@link java.util.concurrent.RejectedExecutionException} if the node is closed or its command queue is full. <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a shutdown hook, to leave the cluster gracefully.
  */
 public final class Grapevine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long GOODBYE_MILLIS = 2_000;
 
     private final String name;
-    private final NodeMachine machine; // read only on its loop, or after it has stopped
+    private final NodeMachine machine; // read only on the event loop, or after it has stopped
     private final Driver driver;
     private final Watch watch;
     private final Resources resources;
@@ -74,10 +66,10 @@ public final class Grapevine implements AutoCloseable {
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable CompletableFuture<Void> leaving; // guarded by listeners
     private @Nullable Services services; // guarded by listeners
-    private List<String> seeds = List.of(); // still to be joined; guarded by listeners
+    private List<String> seeds = List.of(); // not joined yet; guarded by listeners
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
-    /** All members, by name, and the version of that list. */
+    /** The member list, sorted by name, and its version. */
     record Snapshot(long version, List<Member> members) {}
 
     Grapevine(
@@ -104,14 +96,14 @@ public final class Grapevine implements AutoCloseable {
             else if (event instanceof Inspected question) inspections.asked(question);
             else rings.happened(event);
         });
-        driver.closed().thenRun(resources::release); // for every way to stop, also the end of a shared loop
+        driver.closed().thenRun(resources::release); // covers every way of stopping, including the end of a shared event loop
     }
 
     /**
-     * Starts a node on a free port of 127.0.0.1, without encryption and with the settings for one data centre.
+     * Starts an unencrypted node on an ephemeral port of 127.0.0.1, with the LAN profile.
      *
      * @param name unique in the cluster
-     * @param seeds members to join, {@code host:port}. The node never stops trying, so they may start later
+     * @param seeds members to join, as {@code host:port}; retried indefinitely, so they may start later
      * @throws java.io.UncheckedIOException if no socket can be bound
      */
     public static Grapevine start(String name, String... seeds) {
@@ -119,7 +111,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Returns a builder for a node with other settings.
+     * Returns a builder for a node.
      *
      * @param name unique in the cluster, 1 to 128 bytes of UTF-8
      */
@@ -133,7 +125,7 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
-    /** The builder calls this last, so that the application can add its handlers before others know the node. */
+    /** Called last during startup, so that the application can register its handlers before peers know the node. */
     void joinSeeds() {
         synchronized (listeners) {
             if (!seeds.isEmpty()) driver.command(new MemberCommand.Join(seeds));
@@ -141,30 +133,30 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
-    /** This node's name. */
+    /** Returns this node's name. */
     public String name() {
         return name;
     }
 
-    /** The address to which this node's sockets are bound. Others reach the node at its address in {@link #members}. */
+    /** Returns the bind address. The advertised address is in this node's entry of {@link #members}. */
     public Address address() {
         return driver.address();
     }
 
-    /** The port for both datagrams and streams. */
+    /** Returns the bound port, which is the same for UDP and TCP. */
     public int port() {
         return driver.address().port();
     }
 
     /**
-     * All members that this node knows, itself included, in the order of their names: live, suspect and failed ones,
-     * and for a while those that left. Immutable. The list is only built on a call after a change.
+     * Returns an immutable snapshot of the member list, sorted by name and including this node. It contains alive,
+     * suspect and failed members, and those that left recently. The snapshot is cached until the membership changes.
      */
     public List<Member> members() {
         return snapshot().members();
     }
 
-    /** Changes whenever the result of {@link #members} changes. */
+    /** Returns a version number that changes whenever {@link #members} does. */
     long version() {
         return watch.version();
     }
@@ -175,26 +167,26 @@ public final class Grapevine implements AutoCloseable {
         Snapshot now = driver.read(() -> new Snapshot(
                 machine.membership().version(),
                 new ArrayList<>(machine.membership().members())));
-        now.members().sort(Comparator.comparing(Member::name)); // here, to save time on the loop
+        now.members().sort(Comparator.comparing(Member::name)); // sorted here to keep the work off the event loop
         Snapshot fresh = new Snapshot(now.version(), List.copyOf(now.members()));
         snapshot = fresh;
         return fresh;
     }
 
-    /** The member with that name; empty if this node does not know it. */
+    /** Returns the member with this name; empty if it is unknown. */
     public Optional<Member> member(String name) {
         return members().stream().filter(each -> each.name().equals(name)).findFirst();
     }
 
-    /** Number of members that are alive or suspect, this node included. This call is cheap. */
+    /** Returns the number of alive or suspect members, including this node. Does not block. */
     public int liveMembers() {
         return watch.live();
     }
 
     /**
-     * Waits until at least {@code count} members are alive, this node included.
+     * Blocks until at least {@code count} members are live, including this node.
      *
-     * @throws AwaitException after {@code timeout}, or on an interrupt; the thread then stays interrupted
+     * @throws AwaitException on timeout or interrupt; the interrupt flag is preserved
      */
     public void awaitMembers(int count, Duration timeout) {
         if (!waitFor(() -> watch.live() >= count, timeout)) {
@@ -204,17 +196,17 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
-    /** The reason why this node is kept out of the cluster, as a sentence; empty if it is not. */
+    /** Returns a description of the name conflict that keeps this node out of the cluster; empty if there is none. */
     public Optional<String> problem() {
         return driver.read(() -> Optional.ofNullable(machine.membership().holderOfName())
                 .map(holder -> "the node at " + holder.address() + " has the same name and keeps it"));
     }
 
     /**
-     * Waits until a condition on the members holds.
+     * Blocks until the member list satisfies a condition.
      *
-     * @param wanted tested with the result of {@link #members} after each change
-     * @throws AwaitException after {@code timeout}, or on an interrupt; the thread then stays interrupted
+     * @param wanted evaluated against {@link #members} after each change
+     * @throws AwaitException on timeout or interrupt; the interrupt flag is preserved
      */
     public void await(Predicate<? super List<Member>> wanted, Duration timeout) {
         if (!waitFor(() -> wanted.test(members()), timeout)) {
@@ -232,29 +224,30 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Completes when this node has everything that the others had at this moment: replicated state, rumors, and the
-     * messages of topics that are still kept. So a node that has just started is ready to serve. A node without seeds is
-     * ready at once. One with seeds first waits until it has met another member.
+     * Returns a future that completes when this node has caught up with its peers as of this call: replicated state,
+     * rumors and retained topic messages. Use it as a readiness check after startup. It completes at once on a node
+     * without seeds; a node with seeds must first contact another member.
      *
-     * @param timeout after which the future fails with a {@link RefusedException} that says what is missing
+     * @param timeout after which the future fails with a {@link RefusedException} that names what is missing
      */
     public CompletableFuture<Void> awaitCaughtUp(Duration timeout) {
-        joinSeeds(); // a node that is still being started would look like one without seeds
+        joinSeeds(); // otherwise a node that is still starting looks like one without seeds
         return driver.command(new CatchUp.Await(TimeUnit.NANOSECONDS.convert(timeout)))
                 .thenAccept(done -> {});
     }
 
-    /** Spreads a text to all members; see {@link #gossip(byte[])}. */
+    /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */
     public CompletableFuture<Void> gossip(String text) {
         return gossip(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Spreads a rumor to all members by exchanges with random peers. For a day, members that were away or join later
-     * still receive it. Each node, this one included, receives it once; see {@link #onRumor}.
+     * Spreads a rumor to all members by epidemic dissemination. It is retained for a day, so members that were
+     * unreachable or join later also receive it. Every node, including this one, delivers it once; see {@link
+     * #onRumor}.
      *
      * @param payload up to 1 MiB
-     * @return completes once the rumor is on its way
+     * @return completes once this node has accepted the rumor
      */
     public CompletableFuture<Void> gossip(byte[] payload) {
         return driver.command(new Gossip(payload.clone())).thenAccept(id -> {});
@@ -285,7 +278,7 @@ public final class Grapevine implements AutoCloseable {
         return new SharedSet(replica, set);
     }
 
-    /** The services that members offer. */
+    /** Returns the service registry. */
     public Services services() {
         synchronized (listeners) {
             if (services == null) services = new Services(this, driver);
@@ -293,7 +286,7 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
-    /** The state of replication at this node. */
+    /** Returns the replicated state: CRDT maps, sets and counters, and per-node state. */
     public State state() {
         return new State(replica, this::stored);
     }
@@ -308,32 +301,30 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * The evidence for a member's present status, oldest first.
+     * Returns the evidence for a member's current status, oldest first: which probes were sent, by whom, and their
+     * outcomes.
      *
-     * @return empty if this node does not know the member
+     * @return empty if the member is unknown
      */
     public List<Evidence> why(String member) {
         return driver.read(() -> List.copyOf(machine.membership().why(member)));
     }
 
     /**
-     * How unlikely it is that a live member is as silent as this one now, with {@link Builder#phiAccrual}: at 1, one
-     * answer in ten is later; at 8, one in 100 million. 0 while the member owes this node no answer. Each member is
-     * watched by three others, and only these know more.
+     * Returns the member's suspicion level (phi), if {@link Builder#phiAccrual} is enabled. Higher means more likely to
+     * have failed: at 1, one in ten acks from a live member takes this long; at 8, one in 100 million. It is 0 while no
+     * ack is outstanding. Each member is monitored by three peers, so the value is only meaningful on those.
      */
     public double phi(String member) {
         return driver.read(() -> machine.membership().phi(member));
     }
 
-    /** The chain behind a member's present status in sentences, one a line, oldest first; see {@link #why}. */
+    /** Returns {@link #why} as human-readable text, one line per item. */
     public String describe(String member) {
         return why(member).stream().map(Evidence::describe).collect(Collectors.joining("\n"));
     }
 
-    /**
-     * Adds a listener for all events of the protocols. This is for tools: most event types are not part of this
-     * library's API.
-     */
+    /** Adds a listener for all protocol events. Intended for tools: most event types are not public API. */
     public Subscription listen(Consumer<? super Event> listener) {
         return listeners.add(listener);
     }
@@ -346,7 +337,7 @@ public final class Grapevine implements AutoCloseable {
         });
     }
 
-    /** Adds a listener for members that join, leave, fail or change, with the evidence. */
+    /** Adds a listener for membership changes (join, leave, failure, update), each with its evidence. */
     public Subscription onMember(Consumer<? super MemberChanged> listener) {
         return listen(event -> {
             if (event instanceof MemberChanged change) listener.accept(change);
@@ -354,10 +345,9 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Joins through further seeds, written as for {@link Builder#seeds}. The node never stops trying them.
+     * Adds seeds, in the format of {@link Builder#seeds}. The node retries them indefinitely.
      *
-     * @return fails with {@link IllegalArgumentException} if a seed is malformed; the node still joins through the
-     *     others
+     * @return fails with {@link IllegalArgumentException} if a seed is malformed; the valid seeds are still used
      */
     public CompletableFuture<Void> join(String... seeds) {
         List<String> good = new ArrayList<>();
@@ -367,16 +357,16 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Replaces this node's tags, which all members see.
+     * Replaces this node's tags, which are visible to all members.
      *
-     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the tag {@code
-     *     weight} is no weight for a {@link Ring}
+     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
+     *     is not a valid {@link Ring} weight
      */
     public CompletableFuture<Void> setTags(Map<String, String> tags) {
         return done(new MemberCommand.SetTags(Participants.ownTags(tags)));
     }
 
-    /** Announces another address of this node, for example after a new port mapping. */
+    /** Changes this node's advertised address, for example after a port mapping changed. */
     public CompletableFuture<Void> setAdvertised(Address address) {
         return done(new MemberCommand.SetAddress(address));
     }
@@ -398,15 +388,16 @@ public final class Grapevine implements AutoCloseable {
         return done(new NodeCommand.RemoveKey(key.clone()));
     }
 
-    /** Removes a failed member from the whole cluster. */
+    /** Removes a failed member from the member list of every node, without waiting for it to be reaped. */
     public CompletableFuture<Void> forget(String member) {
         return done(new MemberCommand.Forget(member));
     }
 
     /**
-     * Hands the keys of rings over and leaves the cluster; completes once the news has spread. The node sends nothing
-     * afterwards; call {@link #close}. A second call waits for the same result. The hand-over waits for the listeners
-     * of rings and the handlers of {@link #askOwner}, so these must not wait for the result.
+     * Leaves the cluster gracefully: hands off this node's ring keys, then announces the leave. The future completes
+     * once the announcement has been gossiped. The node sends nothing afterwards, but still needs {@link #close}.
+     * Idempotent. The hand-off waits for ring listeners and {@link Rpc#requestOwner} handlers, so these must not wait
+     * for the future.
      */
     public CompletableFuture<Void> leave() {
         synchronized (listeners) {
@@ -417,20 +408,23 @@ public final class Grapevine implements AutoCloseable {
         }
     }
 
-    /** Statistics over a number that each node may have: its mean, sum, count and quantiles over the whole cluster. */
+    /** Returns the cluster-wide aggregate (sum, mean, count, quantiles) with this name. */
     public Aggregate aggregate(String name) {
         return new Aggregate(name, driver, listeners);
     }
 
     /**
-     * A topic, which sends messages to all members over a spanning tree. For a minute, members repair losses; the
-     * topic's {@code with} methods change that.
+     * Returns a pub/sub topic. By default lost messages are retransmitted for one minute; see the topic's {@code with}
+     * methods.
      */
     public Topic topic(String name) {
         return new Topic(listeners, driver, name);
     }
 
-    /** A query with that name to all members. {@link Query} can add a payload and select members. */
+    /**
+     * Returns a scatter-gather query to all members. Use the methods of {@link Query} to add a payload or a tag filter,
+     * and to send it.
+     */
     public Query query(String name) {
         return new Query(driver, name, new byte[0], Map.of(), Duration.ZERO);
     }
@@ -504,10 +498,9 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * A ring, which divides keys among the members: for each key it names the one that does the work. Later calls return
-     * the same ring.
+     * Returns the ring with this name, which shards keys across the members. The first call creates it.
      *
-     * @throws IllegalStateException on a node with a {@link Builder#partialView}, which does not know all members
+     * @throws IllegalStateException with a {@link Builder#partialView}, since a ring needs the full member list
      */
     public Ring ring(String name) {
         if (name.isEmpty()) throw new IllegalArgumentException("a ring needs a name");
@@ -554,7 +547,7 @@ public final class Grapevine implements AutoCloseable {
         return handlers.callOwner(ring(ring), key, bytes.clone(), driver.nowNanos() + nanos);
     }
 
-    /** Adds a listener for queries with one name. */
+    /** Adds a listener for queries with this name. */
     public Subscription onQuery(String name, Consumer<? super Query.Question> listener) {
         return onQuery(question -> {
             if (question.name().equals(name)) listener.accept(question);
@@ -569,9 +562,8 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Estimates the round trip between two members, this one or others, from their network coordinates. The coordinates
-     * come from normal probes. Fails with {@link RefusedException} if a member is unknown or does not send its
-     * coordinate.
+     * Estimates the round-trip time between any two members from their Vivaldi network coordinates, which are
+     * piggybacked on probes. Fails with {@link RefusedException} if a member is unknown or has no coordinate.
      */
     public CompletableFuture<Duration> rtt(String one, String other) {
         return driver.command(new CoordinateCommand.RoundTrip(one, other))
@@ -579,9 +571,8 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Counters since the start, and some present values: {@code datagrams_out}, {@code members_failed}, {@code
-     * local_health}, {@code bad_packets_unknown_key} and so on. Meant for a metrics library that reads them now and
-     * then.
+     * Returns a snapshot of the node's counters and gauges by name, such as {@code udp_packets_out}, {@code
+     * members_failed} and {@code local_health}. Intended to be polled by a metrics library.
      */
     public Map<String, Long> counters() {
         Map<String, Long> all = driver.counters();
@@ -592,21 +583,21 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Shows this node to JMX tools such as JConsole, until it is closed: as {@code dev.grapevine:type=Node,name="..."}.
-     * This needs the module {@code java.management}.
+     * Registers this node with JMX as {@code dev.grapevine:type=Node,name="..."} until it is closed. Requires the
+     * {@code java.management} module.
      *
-     * @throws IllegalStateException if it is shown already, or another node of this process has the same name
+     * @throws IllegalStateException if a node with this name is already registered in this JVM
      */
     public void publishMBean() {
         resources.publishMBean(this);
     }
 
-    /** The {@link System#nanoTime} at which the times in this node's events begin. */
+    /** Returns the {@link System#nanoTime} that the timestamps in this node's events are relative to. */
     public long startNanos() {
         return driver.startNanos();
     }
 
-    /** Whether the node was closed with {@link #close} or {@link #kill}, or its loop has ended. */
+    /** Returns whether the node was closed or killed, or its event loop has terminated. */
     public boolean isClosed() {
         return closing.get() || driver.closed().isDone();
     }
@@ -616,12 +607,12 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /**
-     * Hands the keys of rings over, leaves the cluster and frees the ports. This takes a few gossip rounds, at most four
-     * seconds; and up to a minute while {@link Ring#onLoss} listeners run. Listeners still receive all events published
-     * before. A second caller waits as well.
+     * Leaves the cluster gracefully (see {@link #leave}) and releases the ports. Blocks for a few gossip rounds, at
+     * most four seconds, plus up to a minute while {@link Ring#onLoss} listeners are running. Events published earlier
+     * are still delivered. Concurrent callers block too.
      *
-     * <p>In a listener of a ring or a handler of {@link #askOwner}, this method returns at once, since the hand-over
-     * waits for that code. The node closes afterwards.
+     * <p>When called from a ring listener or a {@link Rpc#requestOwner} handler, it returns immediately and the node
+     * closes in the background, because the hand-off waits for that code.
      */
     @Override
     public void close() {
@@ -646,7 +637,7 @@ public final class Grapevine implements AutoCloseable {
         stop();
     }
 
-    /** Stops at once without informing the other members, like a crash. For tests and demonstrations. */
+    /** Stops immediately without a graceful leave, so that peers see a crash. For tests and demos. */
     public void kill() {
         closing.set(true);
         stop();

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Answers tools that look into a node from outside, one after another, and never on the loop. */
+/** Serves inspection requests from CLI tools, one at a time and off the event loop. */
 final class Inspections {
-    private static final int MOST_MEMBERS = 20_000; // in one answer: some 5 MB
+    private static final int MOST_MEMBERS = 20_000; // per response; about 5 MB
     private static final int MOST_WAITING = 64;
     private static final byte[] REFUSED = {};
 
@@ -30,7 +30,7 @@ final class Inspections {
         this.allowed = allowed;
     }
 
-    /** Called on the loop. Questions beyond the limit get no answer, and the tool gives up. */
+    /** Called on the event loop. Requests beyond the queue limit are dropped, and the client times out. */
     void asked(Inspected question) {
         if (waiting.get() >= MOST_WAITING) return;
         waiting.incrementAndGet();

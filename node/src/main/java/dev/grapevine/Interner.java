@@ -5,9 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** Lets the nodes of one loop share equal {@link Member} objects, so that N nodes do not keep N copies. */
+/** Interns {@link Member} objects across the nodes of one event loop, so that N nodes do not keep N copies. */
 final class Interner implements UnaryOperator<Member> {
-    private static final int MOST = 65_536; // names come from the network: hostile ones must not fill the memory
+    private static final int MOST = 65_536; // bounded, since names come from the network
 
     private final Map<String, Member> newest = new HashMap<>();
 

@@ -25,14 +25,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Logs what happens to a node, in sentences for the people who run it: which members came, left or failed and why, and
- * what was refused or lost. A quiet cluster logs nothing. If much happens at once, one line counts the
- * rest. The journal runs on the node's loop and never waits for the log. Flight Recorder gets the verdicts as events.
+ * Writes protocol events to the operator's log: membership changes with their reasons, rejected packets and lost
+ * messages. A steady cluster logs nothing. Output is rate-limited, with one summary line for what was suppressed.
+ * Called on the event loop, so the log itself is written asynchronously. Also emits the JFR events.
  */
 final class Journal {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
     private static final long WINDOW_NANOS = 1_000_000_000;
-    private static final int MOST_LINES = 20; // per window
+    private static final int MOST_LINES = 20;
     private static final int MOST_NAMES = 5;
 
     private record Line(Level level, String text) {}
@@ -51,7 +51,7 @@ final class Journal {
         this(self, LOG::isEnabledForLevel, (level, text) -> LOG.atLevel(level).log("{}: {}", self, text));
     }
 
-    /** @param log called by one thread at a time, in order, and never on the loop */
+    /** @param log called by one thread at a time, in order, and never on the event loop */
     Journal(String self, Predicate<Level> enabled, BiConsumer<Level, String> log) {
         this.self = self;
         this.enabled = enabled;
@@ -131,7 +131,7 @@ final class Journal {
         String name = change.member().name();
         if (name.equals(self)) return;
         if (change.kind() == Kind.JOINED) {
-            if (enabled.test(Level.INFO)) joined.add(name); // a node that joins learns of all others at once
+            if (enabled.test(Level.INFO)) joined.add(name); // batched, since a joining node learns of all members at once
             return;
         }
         Level level = switch (change.kind()) {
@@ -150,7 +150,7 @@ final class Journal {
                                 : " (says " + source + ")"));
     }
 
-    /** Called after every input. */
+    /** Flushes batched joins and the count of suppressed lines. Called after every input. */
     void passed() {
         if (joined.isEmpty() && leftOut == 0) return;
         long now = System.nanoTime();

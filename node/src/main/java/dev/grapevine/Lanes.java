@@ -7,11 +7,11 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the tasks of one lane one after another, and those of different lanes in parallel. */
+/** Runs tasks with the same key sequentially, and tasks with different keys in parallel. */
 final class Lanes {
     private final Executor work;
     private final Map<String, Queue<Runnable>> busy =
-            new HashMap<>(); // guards itself; has a lane while one of its tasks runs
+            new HashMap<>(); // guarded by itself; contains a key while one of its tasks runs
 
     Lanes(Executor work) {
         this.work = work;
@@ -29,7 +29,8 @@ final class Lanes {
         start(lane, task);
     }
 
-    // If a task throws, its thread ends and the thread's owner reports the error. The next task runs on another thread.
+    // If a task throws, the exception propagates to the underlying executor, and the key's remaining tasks continue on
+    // a new thread.
     private void start(String lane, Runnable first) {
         work.execute(() -> {
             boolean threw = true;

@@ -12,19 +12,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map that any node may write, in which the last writer wins. Among concurrent writes and removals, the one with the
- * largest hybrid logical time counts. A removal also wins against older writes of members that were away. For that
- * purpose nodes remember it until all members have been live for ten minutes, or until there are 100,000 such removals.
- *
+ * A replicated last-writer-wins (LWW) map, a CRDT that any node may write. Conflicts between concurrent writes and
+ * deletes are resolved by hybrid logical clock. A delete leaves a tombstone, so it also wins against older writes from
+ * members that were partitioned. Tombstones are garbage-collected once all members have been live for ten minutes, or
+ * beyond 100,000 tombstones.
  * <pre>{@code
- * node.latest("config").put("mode", "blue");
+ * node.state().lwwMap("config").put("mode", "blue");
  * }</pre>
  */
 public final class LatestMap {
-    /** A key changed; {@code bytes} is null if it was removed. */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+    /** A changed entry; {@code bytes} is null if it was deleted. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Change(String key, byte @Nullable [] bytes) {
-        /** The bytes as UTF-8; null if the key was removed. */
+        /** Returns the value decoded as UTF-8; null if the key was deleted. */
         public @Nullable String text() {
             return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
         }
@@ -38,17 +38,17 @@ public final class LatestMap {
         this.space = Spaces.latest(name);
     }
 
-    /** The value of a key at this node. */
+    /** Returns the value of a key from the local replica. */
     public Optional<byte[]> get(String key) {
         return replica.latest(StateKey.shared(space, key));
     }
 
-    /** The value of a key as a text. */
+    /** Returns the value of a key, decoded as UTF-8. */
     public Optional<String> text(String key) {
         return get(key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
     }
 
-    /** The keys with a value, in ascending order. */
+    /** Returns the keys in ascending order. */
     public Set<String> keys() {
         return replica.names(space);
     }
@@ -58,12 +58,14 @@ public final class LatestMap {
         return write(key, value);
     }
 
-    /** Sets the value of a key to a text. */
+    /** Sets the value of a key to a UTF-8 string. */
     public CompletableFuture<Update> put(String key, String text) {
         return write(key, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Removes a key, even if this node does not see it: the removal also wins against older writes on their way. */
+    /**
+     * Deletes a key, even one that this node has not seen yet: the tombstone wins against older writes still in flight.
+     */
     public CompletableFuture<Update> remove(String key) {
         return write(key, null);
     }
@@ -89,7 +91,7 @@ public final class LatestMap {
         });
     }
 
-    /** A concurrent write that lost changes the entry but not its value. */
+    /** A concurrent write that loses the conflict changes the entry, but not its visible value. */
     private static boolean isSame(Entry before, Entry after) {
         return before.hasValue() ? after.hasValue() && before.latest().equals(after.latest()) : !after.hasValue();
     }

@@ -17,8 +17,8 @@ final class Listeners {
         return all.isEmpty();
     }
 
-    /** Calls every listener, then throws the first exception for the driver to handle. */
-    @SuppressWarnings("ReferenceEquality") // an exception must not be added to itself
+    /** Calls every listener, then rethrows the first exception for the driver to log. */
+    @SuppressWarnings("ReferenceEquality") // addSuppressed rejects the exception itself
     void publish(Event event) {
         Throwable first = null;
         for (Consumer<? super Event> listener : all) {
@@ -26,7 +26,7 @@ final class Listeners {
                 listener.accept(event);
             } catch (Throwable fault) {
                 if (first == null) first = fault;
-                else if (fault != first) first.addSuppressed(fault); // the JVM throws some exceptions again and again
+                else if (fault != first) first.addSuppressed(fault); // the JVM may reuse a preallocated exception
             }
         }
         if (first instanceof Error error) throw error;

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Shows a node to JMX tools. Only this class needs the module {@code java.management}. */
+/** The node's JMX bean. This is the only class that needs the {@code java.management} module. */
 final class NodeBean implements NodeMXBean, AutoCloseable {
     private final Grapevine node;
     private final ObjectName name;
@@ -62,7 +62,7 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
         try {
             ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);
         } catch (JMException gone) {
-            // Somebody else has removed it.
+            // Already unregistered.
         }
     }
 }

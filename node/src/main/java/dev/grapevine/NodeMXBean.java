@@ -2,23 +2,23 @@ package dev.grapevine;
 
 import java.util.Map;
 
-/** A node as JMX tools show it; see {@link Grapevine#publishMBean}. */
+/** The JMX view of a node; see {@link Grapevine#publishMBean}. */
 public interface NodeMXBean {
-    /** The address at which the node listens. */
+    /** Returns the bind address. */
     String getAddress();
 
-    /** Number of members that are alive or suspect, the node included. */
+    /** Returns the number of alive or suspect members, including this node. */
     int getLiveMembers();
 
-    /** The status of every member that the node knows, by name. */
+    /** Returns the status of every known member, by name. */
     Map<String, String> getMembers();
 
-    /** The reason why the node is kept out of the cluster; empty if it is not. */
+    /** Returns the name conflict that keeps the node out of the cluster; empty if there is none. */
     String getProblem();
 
-    /** See {@link Grapevine#counters}. */
+    /** Returns {@link Grapevine#counters}. */
     Map<String, Long> getCounters();
 
-    /** The chain behind a member's present status; see {@link Grapevine#describe}. */
+    /** Returns the evidence for a member's status; see {@link Grapevine#describe}. */
     String why(String member);
 }

@@ -28,25 +28,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a node's data on disk: its last generation, addresses of members, and its replicated state as {@link
- * StateEvent.Keep} items. It holds no copy of the state.
+ * Persists a node's generation, peer addresses and replicated state in the write-ahead log. It keeps no in-memory copy
+ * of the replicated state.
  */
 final class NodeStore implements AutoCloseable {
-    // The keys of replicated state begin with other letters.
+    // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
     private static final int PIECE_BYTES = 1 << 20;
 
     private final DurableLog log;
-    private final Map<Key, byte[]> found = new LinkedHashMap<>(); // from an earlier process, until it is restored
+    private final Map<Key, byte[]> found = new LinkedHashMap<>(); // read at startup; emptied by restore
     private final Map<Key, byte[]> own = new LinkedHashMap<>(); // the generation and the addresses
     private @Nullable StateReplica state;
 
     /**
-     * Opens the store and reads what an earlier process left.
+     * Opens the store and recovers its contents.
      *
      * @param directory created if missing
-     * @throws UncheckedIOException if it is not usable, or another node uses it
+     * @throws UncheckedIOException if it is unusable or locked by another node
      */
     NodeStore(Path directory, Duration sync) {
         log = DurableLog.open(directory, sync, found);
@@ -57,10 +57,10 @@ final class NodeStore implements AutoCloseable {
     }
 
     /**
-     * A generation higher than all earlier ones: {@code epochMillis}, unless the clock was set back. It is on disk when
-     * this method returns.
+     * Returns a generation higher than all previous ones: {@code epochMillis}, unless the clock went backwards. It is
+     * fsynced before this method returns.
      *
-     * @throws UncheckedIOException if it cannot be stored
+     * @throws UncheckedIOException if it cannot be written
      */
     long nextGeneration(long epochMillis) {
         byte[] last = own.get(GENERATION);
@@ -85,7 +85,7 @@ final class NodeStore implements AutoCloseable {
         log.append(List.of(new Stored(key.bytes(), value)));
     }
 
-    /** The addresses stored last. */
+    /** Returns the persisted peer addresses. */
     List<Address> addresses() {
         byte[] stored = own.get(ADDRESSES);
         List<Address> addresses = new ArrayList<>();
@@ -97,7 +97,7 @@ final class NodeStore implements AutoCloseable {
         return addresses;
     }
 
-    /** Stores an event if it concerns the disk. Called while the node's machine is at rest. */
+    /** Persists the event if it is one that needs persisting. Called between two inputs of the machine. */
     void onEvent(Event event) {
         if (event instanceof NodeEvent.Remember(List<Address> addresses)) {
             StringBuilder text = new StringBuilder();
@@ -117,10 +117,10 @@ final class NodeStore implements AutoCloseable {
     }
 
     /**
-     * Passes everything that was stored to a new node, in pieces, and forgets it here. The caller must pass the node's
+     * Feeds the recovered entries to a new machine in batches, releasing them as it goes. The caller must pass the
      * resulting events to {@link #onEvent}.
      *
-     * @param replica of that node
+     * @param replica the machine's replica
      */
     void restore(StateReplica replica, Consumer<? super Command> node) {
         Iterator<Map.Entry<Key, byte[]>> rest = found.entrySet().iterator();
@@ -141,20 +141,20 @@ final class NodeStore implements AutoCloseable {
         return (long) next.getKey().bytes().length + next.getValue().length;
     }
 
-    /** The listener receives each failure to store something, and null once everything is stored again. */
+    /** Sets the listener for write failures. It receives null once the store has recovered. */
     void onTrouble(Consumer<? super @Nullable IOException> listener) {
         log.onTrouble(listener);
     }
 
-    /** Completes when all earlier events are stored. */
+    /** Returns a future that completes when all earlier events are fsynced. */
     CompletableFuture<Void> flush() {
         return log.flush();
     }
 
     /**
-     * Writes everything that waits. The node has stopped.
+     * Writes all pending changes and closes the log. The node must have stopped.
      *
-     * @throws UncheckedIOException if the disk fails
+     * @throws UncheckedIOException on a disk failure
      */
     @Override
     public void close() {

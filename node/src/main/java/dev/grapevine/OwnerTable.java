@@ -10,33 +10,33 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns keys to participants by weighted rendezvous hashing (Thaler and Ravishankar 1998; weights as in Schindelhauer
- * and Schomaker 2005) over {@value #SLOTS} slots. Each participant has a random cost for each slot, and the cheapest
- * one owns the slot. So a participant that joins or leaves moves only its own slots, and every node computes the same
- * owners. Immutable; a slot's owner is computed when somebody asks for it.
+ * and Schomaker 2005) over {@value #SLOTS} slots. Each participant has a pseudo-random cost per slot, and the lowest
+ * cost wins. A participant that joins or leaves therefore moves only its own slots, and every node computes the same
+ * assignment. Immutable; owners are computed lazily and cached.
  */
 final class OwnerTable {
-    /** Enough for a thousand equal participants to have shares that differ by an eighth. */
+    /** Enough slots for the shares of a thousand equal participants to vary by about an eighth. */
     static final int SLOTS = 1 << 16;
 
     /**
-     * A member that takes part.
+     * A member of the ring.
      *
-     * @param weight its share of the keys relative to others, {@code 1..1000}
-     * @param zone where it runs; copies of a key go to different zones if possible
+     * @param weight its relative share of the keys, {@code 1..1000}
+     * @param zone its failure domain; replicas of a key go to different zones if possible
      */
     record Participant(String name, int weight, String zone) {}
 
     /** A table without owners. */
     static final OwnerTable EMPTY = new OwnerTable(List.of());
 
-    private final List<Participant> participants; // by name
+    private final List<Participant> participants; // sorted by name
     private final Set<Participant> all;
-    private final List<Optional<String>> names = new ArrayList<>(); // so that a lookup allocates nothing
+    private final List<Optional<String>> names = new ArrayList<>(); // preallocated, so that a lookup allocates nothing
     private final long[] hashes;
     private final boolean equalWeights;
-    private char @Nullable [] owners; // 0 is unknown, n is participant n - 1; threads may compute the same one twice
+    private char @Nullable [] owners; // cache: 0 is unknown, n is participant n - 1; races are benign
 
-    /** @param participants in the order of their names */
+    /** @param participants sorted by name */
     OwnerTable(List<Participant> participants) {
         if (participants.size() >= Character.MAX_VALUE)
             throw new IllegalArgumentException("a ring has fewer than 65535 participants");
@@ -53,15 +53,15 @@ final class OwnerTable {
     }
 
     /**
-     * The slot of a key.
+     * Returns the slot of a key.
      *
-     * @param salt equal for all keys of a ring, so that rings share nothing but their members
+     * @param salt per ring, so that different rings distribute the same keys independently
      */
     static int slot(String key, long salt) {
         return (int) (Hash.mix(Hash.of(key) + salt) >>> 48);
     }
 
-    /** The owner of a slot; empty if there are no participants. */
+    /** Returns the owner of a slot; empty if there are no participants. */
     Optional<String> owner(int slot) {
         if (hashes.length == 0) return Optional.empty();
         char[] known = owners;
@@ -85,7 +85,7 @@ final class OwnerTable {
         double least = Double.POSITIVE_INFINITY;
         for (int i = 0; i < hashes.length; i++) {
             double x = (draw(slot, i) + 1) * 0x1p-53;
-            if (1 - x > least * participants.get(i).weight()) continue; // -ln x >= 1 - x, and the logarithm is slow
+            if (1 - x > least * participants.get(i).weight()) continue; // -ln x >= 1 - x, which often saves the logarithm
             double cost = cost(slot, i);
             if (cost >= least) continue;
             least = cost;
@@ -104,7 +104,8 @@ final class OwnerTable {
     }
 
     /**
-     * Up to {@code count} owners of a slot, the first one first. They are in different zones as long as there are any.
+     * Returns the preference list of a slot: up to {@code count} owners, primary first, in distinct zones while there
+     * are unused ones.
      */
     List<String> owners(int slot, int count) {
         double[] costs = new double[hashes.length];
@@ -114,7 +115,7 @@ final class OwnerTable {
         List<String> chosen = new ArrayList<>();
         while (chosen.size() < Math.min(count, costs.length)) {
             int best = -1;
-            double least = Double.POSITIVE_INFINITY; // the cost of those already chosen
+            double least = Double.POSITIVE_INFINITY; // also marks those already chosen
             for (int i = 0; i < costs.length; i++) {
                 if (costs[i] >= least
                         || !anyZone && zones.contains(participants.get(i).zone())) continue;
@@ -136,7 +137,10 @@ final class OwnerTable {
         return participants;
     }
 
-    /** Whether all participants of another table take part here, too: then they own at most what they own there. */
+    /**
+     * Returns whether this table has all participants of {@code other}. Each of those then owns a subset of its slots
+     * there.
+     */
     boolean includes(OwnerTable other) {
         return all.containsAll(other.participants);
     }

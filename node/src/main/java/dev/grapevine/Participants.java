@@ -13,37 +13,34 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The members that take part in the rings with one tag, and what each of them says about that. All rings with the same
- * tag share this object.
- */
+/** The members selected by one tag filter, and their hand-off votes. Shared by all rings with that filter. */
 final class Participants {
-    /** The name of the tag with a member's weight. */
+    /** The tag that holds a member's weight. */
     static final String WEIGHT = "weight";
 
-    /** The name of the tag with a member's zone. */
+    /** The tag that holds a member's zone. */
     static final String ZONE = "zone";
 
     private static final int MOST_WEIGHT = 1000;
     private static final Pattern WEIGHTS = Pattern.compile("[0-9]{1,9}");
 
     /**
-     * Who takes part, as this node sees it.
+     * This node's view of the ring's members.
      *
      * @param version of the member list
-     * @param hash differs for any two views that differ; no view ever comes back
+     * @param hash identifies the view; a view never recurs
      * @param live all live members
-     * @param size how many of them take part, those with weight 0 included
+     * @param size how many of them match the filter, including those with weight 0
      */
     record View(long version, long hash, OwnerTable owners, List<Member> live, int size) {}
 
     /**
-     * A member's statement, which it publishes as a fact.
+     * A member's vote in the hand-off protocol, published in its node state.
      *
-     * @param life the member's generation, so that statements of an earlier process do not count
+     * @param life the member's generation, so that votes of a previous process are ignored
      * @param hash of the member's view
-     * @param released whether the member holds no key that another one owns in this view
-     * @param uses whether the member has rings, and does not only answer others that have some
+     * @param released whether the member has released all keys that this view assigns to others
+     * @param uses whether the member has rings itself, as opposed to only voting for its peers' sake
      */
     record Statement(long life, long hash, boolean released, boolean uses) {
         String text() {
@@ -67,10 +64,10 @@ final class Participants {
 
     private final Grapevine node;
     private final String tag; // key=value; empty for all members
-    private final Map<String, Statement> statements = new HashMap<>(); // guarded by Rings; only looked up
-    private boolean isOwnLost; // guarded by Rings
+    private final Map<String, Statement> statements = new HashMap<>(); // guarded by RingHandoff; never iterated
+    private boolean isOwnLost; // guarded by RingHandoff
     private volatile View view = new View(-1, 0, OwnerTable.EMPTY, List.of(), 0);
-    private volatile long settled; // the hash of the view on which all agreed last
+    private volatile long settled; // hash of the last view that all members agreed on
 
     Participants(Grapevine node, String tag) {
         this.node = node;
@@ -81,7 +78,7 @@ final class Participants {
         return tag;
     }
 
-    /** The present view. This call is cheap unless members have changed. */
+    /** Returns the current view, cached until the membership changes. */
     View view() {
         View known = view;
         return known.version() == node.version() ? known : renewed(known);
@@ -98,7 +95,7 @@ final class Participants {
             live.add(member);
             if (!includes(member)) continue;
             size++;
-            // An incarnation grows when others wrongly declared the member failed, so that no view comes back.
+            // The incarnation grows when a member refutes a false failure, which keeps views from recurring.
             hash = Hash.join(hash, Hash.of(member.name()));
             hash = Hash.join(hash, Hash.join(member.generation(), member.incarnation()));
             int weight = weight(member);
@@ -120,7 +117,9 @@ final class Participants {
         return Objects.requireNonNullElse(member.tags().asMap().get(key), otherwise);
     }
 
-    /** A member of another version may have any text in its tag. All members must count it alike. */
+    /**
+     * Returns the member's weight. Other versions may publish invalid weights, which all members must interpret alike.
+     */
     static int weight(Member member) {
         try {
             return Math.clamp(Long.parseLong(tag(member, WEIGHT, "1")), 0, MOST_WEIGHT);
@@ -129,7 +128,7 @@ final class Participants {
         }
     }
 
-    /** What is wrong with the weight in these tags, as a sentence; empty if nothing. */
+    /** Validates the weight tag. Returns the error message; empty if it is valid. */
     static Optional<String> weightFault(Tags tags) {
         String text = tags.asMap().get(WEIGHT);
         if (text == null || WEIGHTS.matcher(text).matches() && Integer.parseInt(text) <= MOST_WEIGHT)
@@ -137,7 +136,11 @@ final class Participants {
         return Optional.of("the tag weight is a whole number from 0 to " + MOST_WEIGHT + ", not \"" + text + "\"");
     }
 
-    /** @throws IllegalArgumentException if this node cannot have these tags */
+    /**
+     * Validates this node's own tags.
+     *
+     * @throws IllegalArgumentException if they are invalid
+     */
     static Tags ownTags(Map<String, String> texts) {
         Tags tags = Tags.of(texts);
         Optional<String> fault = weightFault(tags);
@@ -145,14 +148,14 @@ final class Participants {
         return tags;
     }
 
-    // ---- statements
+    // ---- votes ----
 
     void said(String member, @Nullable Statement statement) {
         if (statement == null) statements.remove(member);
         else statements.put(member, statement);
     }
 
-    /** Notes this node's own statement. Returns whether the node has to publish it. */
+    /** Records this node's own vote. Returns whether it must be published. */
     boolean says(Member self, @Nullable Statement statement) {
         if (!isOwnLost && Objects.equals(statement, statement(self))) return false;
         isOwnLost = false;
@@ -160,19 +163,19 @@ final class Participants {
         return true;
     }
 
-    /** The node could not publish its statement. */
+    /** Marks this node's vote as unpublished, after a failed write. */
     void lostOwn() {
         isOwnLost = true;
     }
 
-    /** What a live member says at present; null if nothing. */
+    /** Returns the vote of the member's current generation; null if there is none. */
     @Nullable
     Statement statement(Member member) {
         Statement last = statements.get(member.name());
         return last != null && last.life() == member.generation() ? last : null;
     }
 
-    /** Whether any other member uses a ring with these participants. */
+    /** Returns whether any other member uses a ring with this filter. */
     boolean isUsedByOthers(View view) {
         for (Member member : view.live()) {
             Statement says = member.name().equals(node.name()) ? null : statement(member);
@@ -182,10 +185,10 @@ final class Participants {
     }
 
     /**
-     * Whether all other members have this view. A member that no longer takes part counts until it has withdrawn its
-     * statement, since it may still hold keys.
+     * Returns whether all other members have voted for this view. A member that no longer matches the filter counts
+     * until it withdraws its vote, since it may still hold keys.
      *
-     * @param released whether they must also have released the keys that are not theirs in this view
+     * @param released whether they must also have released the keys that this view assigns to others
      */
     boolean othersAgree(View view, boolean released) {
         for (Member member : view.live()) {

@@ -14,13 +14,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A question to many members, created by {@link Grapevine#query}. Immutable: each method returns a new object.
- *
+ * A scatter-gather request to many members, like a Serf query. Created by {@link Grapevine#query}. Immutable: each
+ * setter returns a new object.
  * <pre>{@code
- * node.onQuery("load", question -> question.answer(load()));      // on every node
+ * node.onQuery("load", request -> request.respond(load()));      // on every node
  *
- * for (Query.Answer answer : node.query("load").tag("role", "web").ask().join().answers())
- *     System.out.println(answer.member() + " " + answer.text());
+ * for (Response response : node.query("load").tag("role", "web").send().join().responses())
+ *     System.out.println(response.member() + " " + response.asString());
  * }</pre>
  */
 public final class Query {
@@ -39,14 +39,14 @@ public final class Query {
     }
 
     /**
-     * The results up to the deadline.
+     * The responses received before the deadline.
      *
-     * @param asked number of members asked
-     * @param acknowledged names of the members that received the question
+     * @param asked number of members that the query was addressed to
+     * @param acknowledged names of the members that acknowledged receiving it
      */
     public record Result(int asked, List<String> acknowledged, List<Answer> answers) {}
 
-    /** A question to this node. Answer it at most once. */
+    /** An incoming query. Respond at most once. */
     public static final class Question {
         private final Questioned asked;
         private final Driver driver;
@@ -56,33 +56,36 @@ public final class Query {
             this.driver = driver;
         }
 
-        /** The name of the member that asks. */
+        /** Returns the name of the member that sent the query. */
         public String asker() {
             return asked.asker();
         }
 
-        /** The name of the query. */
+        /** Returns the name of the query. */
         public String name() {
             return asked.name();
         }
 
-        /** The payload of the question. */
+        /** Returns a copy of the payload. */
         public byte[] bytes() {
             return asked.payload().clone();
         }
 
-        /** The payload as UTF-8. */
+        /** Returns the payload decoded as UTF-8. */
         public String text() {
             return new String(asked.payload(), StandardCharsets.UTF_8);
         }
 
-        /** Answers with up to 1024 bytes. Fails with {@link RefusedException} if the answer is too late or too long. */
+        /**
+         * Sends a response of up to 1024 bytes. Fails with {@link RefusedException} if it is too large or past the
+         * deadline.
+         */
         public CompletableFuture<Void> answer(byte[] bytes) {
             return driver.command(new QueryCommand.Answer(asked.asker(), asked.id(), bytes.clone()))
                     .thenAccept(done -> {});
         }
 
-        /** Answers with a text. */
+        /** Sends a UTF-8 string as the response. */
         public CompletableFuture<Void> answer(String text) {
             return answer(text.getBytes(StandardCharsets.UTF_8));
         }
@@ -102,33 +105,33 @@ public final class Query {
         this.timeout = timeout;
     }
 
-    /** Adds a payload of up to 1024 bytes to the question. */
+    /** Returns this query with a payload of up to 1024 bytes. */
     public Query with(byte[] bytes) {
         return new Query(driver, name, bytes.clone(), tags, timeout);
     }
 
-    /** Adds a text to the question. */
+    /** Returns this query with a UTF-8 string as its payload. */
     public Query with(String text) {
         return new Query(driver, name, text.getBytes(StandardCharsets.UTF_8), tags, timeout);
     }
 
-    /** Asks only members whose tag {@code key} has this value. */
+    /** Returns this query restricted to members whose tag {@code key} has this value. */
     public Query tag(String key, String value) {
         Map<String, String> more = new LinkedHashMap<>(tags);
         more.put(key, value);
         return new Query(driver, name, payload, more, timeout);
     }
 
-    /** How long to wait for answers, up to an hour; the default depends on the size of the cluster. */
+    /** Returns this query with a timeout of up to an hour; the default depends on the cluster size. */
     public Query timeout(Duration timeout) {
         return new Query(driver, name, payload, tags, timeout);
     }
 
     /**
-     * Sends the question.
+     * Sends the query.
      *
-     * @return the results, once all members have answered or the deadline has passed. Fails with {@link
-     *     RefusedException} if the question exceeds a limit or too many queries are running
+     * @return completes when all members have responded or the deadline has passed. Fails with {@link RefusedException}
+     *     if the query exceeds a limit or too many queries are in flight
      */
     public CompletableFuture<Result> ask() {
         return driver.command(new QueryCommand.Ask(name, payload, tags, timeout.toNanos()))

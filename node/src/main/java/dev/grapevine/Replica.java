@@ -21,25 +21,25 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Access to replicated state for all collections of a node. Reads are local, and writes are commands. */
+/** The local replica, shared by all of a node's collections. Reads are local; writes are commands to the machine. */
 record Replica(String owner, Driver driver, Supplier<StateReplica> machine, Listeners listeners) {
     <T> T read(Function<StateStore, T> question) {
         return driver.read(() -> question.apply(machine.get().store()));
     }
 
-    /** The winning value of a key; empty if there is none. */
+    /** Returns the winning value of a key; empty if there is none. */
     Optional<byte[]> latest(StateKey key) {
         return read(store -> Optional.ofNullable(value(store.get(key))));
     }
 
-    /** A copy of the winning value; null if there is none. */
+    /** Returns a copy of the winning value; null if there is none. */
     static byte @Nullable [] value(@Nullable Entry entry) {
         return entry == null || !entry.hasValue()
                 ? null
                 : entry.latest().value().bytes().clone();
     }
 
-    /** The names in a space that have a value, in ascending order. */
+    /** Returns the keys of a namespace that have a value, in ascending order. */
     Set<String> names(String space) {
         return read(store -> {
             Set<String> names = new TreeSet<>();
@@ -51,11 +51,11 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
     }
 
     /**
-     * Writes or removes a value.
+     * Writes a value, or deletes it if {@code value} is null.
      *
      * @param key creates the key; throws if it is too long
-     * @param seen what the write replaces; null for everything that this node has
-     * @param stamped whether the last writer wins
+     * @param seen the causal context that the write supersedes; null for everything on this replica
+     * @param stamped whether conflicts are resolved by LWW
      */
     CompletableFuture<Update> write(
             Supplier<StateKey> key, byte @Nullable [] value, @Nullable Context seen, boolean stamped) {

@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** What a node holds besides its sockets, and frees when it has stopped: its files and its name in JMX. Thread-safe. */
+/** The files and JMX registration of a node, released when it stops. Thread-safe. */
 final class Resources {
     private final String name;
     private final @Nullable NodeStore store;
@@ -20,7 +20,7 @@ final class Resources {
         this.recorder = recorder;
     }
 
-    /** The node's files; null if it has no directory. */
+    /** Returns the node's store; null without a data directory. */
     @Nullable
     NodeStore store() {
         return store;
@@ -30,7 +30,7 @@ final class Resources {
         if (!released) bean = new NodeBean(node);
     }
 
-    /** Frees everything once. A second caller waits until that is done. */
+    /** Releases everything. Idempotent; a concurrent caller blocks until it is done. */
     synchronized void release() {
         if (released) return;
         released = true;
@@ -45,7 +45,7 @@ final class Resources {
         }
     }
 
-    /** @throws UncheckedIOException if {@link #release} could not store the last changes */
+    /** Rethrows the failure of the final write in {@link #release}, if any. */
     synchronized void checkStored() {
         if (unstored != null) throw unstored;
     }

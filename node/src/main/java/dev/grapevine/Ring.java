@@ -11,24 +11,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Divides keys among the live members. Every member computes the owner of a key without a message. A member that joins
- * or leaves moves only its own keys.
- *
+ * Shards keys across the live members by weighted rendezvous hashing. Every member computes the owner of a key locally,
+ * and a member that joins or leaves moves only its own keys.
  * <pre>{@code
  * Ring jobs = node.ring("jobs");
- * jobs.owner("invoice-7");                                                // the same on every member
- * jobs.onGain(mine -> allJobs.stream().filter(mine).forEach(this::start));
- * jobs.onLoss(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop)); // the next begins after this
- * }</pre>
- *
- * <p>A member's tag {@code weight}, a whole number from 0 to 1000, is its share of the keys relative to others; without
- * the tag it is 1. Its tag {@code zone} names the place where it runs, for {@link #owners}.
- *
- * <p>A key changes its owner in order. The old owner's {@link #onLoss} returns before the new owner {@link #owns} the
- * key, and so do its handlers for {@link Grapevine#askOwner}. All members must agree on who takes part.
- *
- * <p>A member needs some seconds to notice a partition, or that others wrongly declared it failed. During that time a
- * key can have two owners. If that must never happen, use a database lock with a fencing token.
+ * jobs.owner("invoice-7");                                   // the same on every member
+ * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
+ * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
+ * }</pre> <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its {@code zone} tag names its failure domain, for {@link #owners}. <p>Hand-off is ordered: the old owner's {@link #onLoss} listeners and {@link Rpc#requestOwner} handlers return before the new owner {@link #owns} the key. This requires all members to agree on the membership. <p>Ownership is not a lock. A member that is partitioned, or was falsely declared failed, keeps its keys until it notices, which can take minutes; until then a key has two owners. If that must never happen, use a lock with a fencing token in a database.
  */
 public final class Ring {
     private final Rings rings;
@@ -36,13 +26,13 @@ public final class Ring {
     private final long salt;
     private volatile Participants participants;
     private volatile int expected; // 0 without a quorum
-    private volatile List<OwnerTable> held = List.of(); // this node owns what all of them assign to it
+    private volatile List<OwnerTable> held = List.of(); // this node owns the keys that all of these tables assign to it
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> gains = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> losses = new CopyOnWriteArrayList<>();
-    private int releasing; // listeners for lost keys that have not returned; guarded by rings
+    private int releasing; // revocations whose listeners have not returned; guarded by rings
 
-    private final List<String> called = new ArrayList<>(); // keys whose handlers run; guarded by rings
-    private final List<Thread> workers = new ArrayList<>(); // which run those, or a listener; guarded by rings
+    private final List<String> called = new ArrayList<>(); // keys with a running request handler; guarded by rings
+    private final List<Thread> workers = new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
 
     Ring(Rings rings, String name, Participants participants) {
         this.rings = rings;
@@ -52,8 +42,8 @@ public final class Ring {
     }
 
     /**
-     * Lets only members with this tag take part, and not all. Choose the same on every node, also on those that only ask
-     * for owners.
+     * Restricts the ring to members with this tag. Use the same filter on every node, including those that only look up
+     * owners.
      */
     public Ring tag(String key, String value) {
         if (key.isEmpty() || key.indexOf('=') >= 0)
@@ -65,17 +55,17 @@ public final class Ring {
         synchronized (rings) {
             if (tag.equals(participants.tag())) return this;
             participants = rings.participants(tag);
-            release(OwnerTable.EMPTY); // the members with this tag have not agreed to what this node holds
+            release(OwnerTable.EMPTY); // the new set of members has not agreed to this node's keys
             rings.lookSoon();
         }
         return this;
     }
 
     /**
-     * Lets keys have owners only while more than half of the expected members take part. So the smaller side of a
-     * partition owns nothing. Choose the same on every node.
+     * Requires a majority of the expected members: while this node sees fewer live ones, keys have no owner. Use the
+     * same value on every node.
      *
-     * @param expected how many members usually take part, {@code >= 1}
+     * @param expected the normal number of members in the ring, {@code >= 1}
      */
     public Ring quorum(int expected) {
         if (expected < 1) throw new IllegalArgumentException("a ring has at least 1 member, not " + expected);
@@ -87,16 +77,17 @@ public final class Ring {
         return this;
     }
 
-    /** The owner of a key as this node sees the cluster; empty if no member takes part, or too few. */
+    /** Returns the owner of a key in this node's view; empty if the ring has no members or no quorum. */
     public Optional<String> owner(String key) {
         View view = participants.view();
         return isEnough(view) ? view.owners().owner(slot(key)) : Optional.empty();
     }
 
     /**
-     * The members for a key and its copies, the {@link #owner} first. They are in different zones if possible.
+     * Returns the preference list for replicating a key, starting with its {@link #owner} and spread across zones if
+     * possible.
      *
-     * @param count most members to return, {@code >= 0}
+     * @param count maximum number of members, {@code >= 0}
      */
     public List<String> owners(String key, int count) {
         if (count < 0) throw new IllegalArgumentException("a key cannot have " + count + " owners");
@@ -105,30 +96,30 @@ public final class Ring {
     }
 
     /**
-     * Whether this node may work on a key now. If so, the earlier owner has released the key, and no other member takes
-     * it before this node has released it.
+     * Returns whether this node currently owns the key. Outside partitions and false failure declarations, the previous
+     * owner has released it, and no other member takes it until this node has.
      */
     public boolean owns(String key) {
         return rings.isAwake() && holds(key);
     }
 
-    /** Whether all members that take part agree on who they are, so that {@link #owner} is the same everywhere. */
+    /** Returns whether all members have voted for this node's current view, so that no rebalance is in progress. */
     public boolean isSettled() {
         return rings.isAwake() && participants.isSettled() && isEnough(participants.view());
     }
 
     /**
-     * What is wrong with this ring, as a sentence; empty if nothing. Another member may have chosen another {@link #tag}
-     * or {@link #quorum}, or have an unreadable weight. Too few may take part for the quorum, or so many that both sides
-     * of a partition could have one. The node also logs this.
+     * Returns a warning about the ring's configuration; empty if there is none. Detects members with a different {@link
+     * #tag} or {@link #quorum}, invalid weights, a missing quorum, and a ring so large that both sides of a partition
+     * could have a quorum. The node also logs these warnings.
      */
     public Optional<String> problem() {
         return rings.settings().problem(this);
     }
 
     /**
-     * Adds a listener for keys that this node gains. It receives the keys that the node already owns at once. The
-     * listeners of a ring run one after another and may block.
+     * Adds a listener for keys assigned to this node. It is first called with the keys that the node already owns. A
+     * ring's listeners run sequentially and may block.
      */
     public Subscription onGain(Consumer<? super Predicate<String>> listener) {
         synchronized (rings) {
@@ -140,15 +131,15 @@ public final class Ring {
     }
 
     /**
-     * Adds a listener for keys that this node loses. Their next owner waits until the listener returns. A handler for
-     * such a key may still run meanwhile; the next owner waits for that too.
+     * Adds a listener for keys revoked from this node. The next owner waits until the listener has returned, and for
+     * any request handlers still running for those keys.
      */
     public Subscription onLoss(Consumer<? super Predicate<String>> listener) {
         losses.add(listener);
         return () -> losses.remove(listener);
     }
 
-    /** The ring's name. */
+    /** Returns the ring's name. */
     public String name() {
         return name;
     }
@@ -178,7 +169,7 @@ public final class Ring {
         return !tables.isEmpty();
     }
 
-    /** A call for a key begins, if this node owns it. The key then has no next owner until {@link #endCall}. */
+    /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endCall}. */
     boolean beginCall(String key) {
         synchronized (rings) {
             if (!owns(key)) return false;
@@ -196,7 +187,7 @@ public final class Ring {
         }
     }
 
-    // ---- Called by Rings, which guards what follows.
+    // ---- called by RingHandoff, with its lock held ----
 
     Participants participants() {
         return participants;
@@ -206,12 +197,12 @@ public final class Ring {
         return view.size() >= needed();
     }
 
-    /** How many members usually take part; 0 without a quorum. */
+    /** Returns the expected number of members; 0 without a quorum. */
     int expected() {
         return expected;
     }
 
-    /** How many members must take part. */
+    /** Returns the quorum size; 0 without a quorum. */
     int needed() {
         int all = expected;
         return all == 0 ? 0 : all / 2 + 1;
@@ -221,7 +212,7 @@ public final class Ring {
         return workers.contains(Thread.currentThread());
     }
 
-    /** Whether this node owns nothing, and no work on lost keys runs. */
+    /** Returns whether this node owns no keys and has finished all work on revoked ones. */
     boolean isEmpty() {
         return held.isEmpty() && !isReleasing();
     }
@@ -230,12 +221,12 @@ public final class Ring {
         return releasing > 0 || !called.stream().allMatch(this::holds);
     }
 
-    /** Whether this node holds no key that another one owns in this table. */
+    /** Returns whether this node has released all keys that {@code next} assigns to others. */
     boolean hasReleased(OwnerTable next) {
         return !isReleasing() && (held.isEmpty() || keepsAll(next));
     }
 
-    // With fewer participants than before, each owns at least what it owned.
+    // If participants were only removed, each remaining one keeps all its keys.
     private boolean keepsAll(OwnerTable next) {
         return takesPart(next) && held.stream().anyMatch(table -> table.includes(next));
     }
@@ -244,7 +235,7 @@ public final class Ring {
         return table.participants().stream().anyMatch(each -> each.name().equals(rings.self()));
     }
 
-    /** Releases the keys that others own in this table. */
+    /** Releases the keys that {@code next} assigns to others. */
     void release(OwnerTable next) {
         List<OwnerTable> before = held;
         if (before.isEmpty() || keepsAll(next)) return;
@@ -265,7 +256,7 @@ public final class Ring {
         });
     }
 
-    /** Takes all keys that this node owns in this table. */
+    /** Acquires all keys that {@code next} assigns to this node. */
     void take(OwnerTable next) {
         if (!takesPart(next)) return;
         List<OwnerTable> before = held;

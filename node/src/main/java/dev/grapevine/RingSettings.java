@@ -14,18 +14,19 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and logs the {@link Ring#problem} of each ring. Each member publishes its choice of tag and quorum as a fact,
- * unless it has made none. A difference stops no ring, since a rolling restart may change these settings.
+ * Detects and logs the {@link Ring#problem} of each ring. Each member publishes its tag filter and quorum in its node
+ * state, unless both are defaults. A mismatch is only a warning, since a rolling restart may be changing these
+ * settings.
  */
 final class RingSettings {
     private static final String FACT = "ring-settings/";
     private static final String NONE = "no tag and no quorum";
-    private static final long CHECK_SECONDS = 5; // the application has made all its choices by then
+    private static final long CHECK_SECONDS = 5; // gives the application time to configure its rings
 
     private final Grapevine node;
     private final Driver driver;
     private final Collection<Ring> rings;
-    private final Map<Ring, String> published = new ConcurrentHashMap<>(); // only looked up, like the next
+    private final Map<Ring, String> published = new ConcurrentHashMap<>(); // never iterated, like the next map
     private final Map<Ring, String> logged = new ConcurrentHashMap<>();
     private final AtomicBoolean checksSoon = new AtomicBoolean();
 
@@ -40,7 +41,7 @@ final class RingSettings {
         return !key.isShared() && key.name().startsWith(FACT);
     }
 
-    /** Members or settings may have changed. */
+    /** Publishes changed settings and schedules a check. Called when members or settings may have changed. */
     void look() {
         for (Ring ring : rings) publish(ring);
         if (rings.isEmpty() || checksSoon.getAndSet(true)) return;
@@ -97,10 +98,10 @@ final class RingSettings {
     }
 
     private static String fact(Ring ring) {
-        return FACT + Long.toHexString(Hash.of(ring.name())); // a name may be too long for a fact
+        return FACT + Long.toHexString(Hash.of(ring.name())); // hashed, since a ring name may exceed the key limit
     }
 
-    // The facts of an earlier process may have come from the disk.
+    // Prefixes values, so that those of a previous process, restored from disk, are ignored.
     private static String life(Member member) {
         return member.generation() + " ";
     }

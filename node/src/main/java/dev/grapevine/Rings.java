@@ -22,40 +22,39 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rings of a node, and the agreement by which keys change hands. After each change of members it takes two steps,
- * which every member publishes as a {@link Statement}:
- *
+ * Holds a node's rings and runs their hand-off protocol. After each membership change, members go through two phases
+ * and publish their progress as a {@link Statement}:
  * <ol>
- *   <li>All have the same view. Then each member gives up the keys that others own in this view.
- *   <li>All have given up such keys. Then each member takes the keys that it owns.
+ * <li>Once all have voted for the same view, each member releases the keys that this view assigns to others.
+ * <li>Once all have released, each member acquires the keys assigned to it.
  * </ol>
  *
- * <p>Members without a ring take part as soon as another one has a ring, so that an agent does not hold up the others.
+ * <p>Members without a ring, such as agents, vote as soon as any peer has one, so that they do not block the hand-off.
  */
 final class Rings {
     private static final String FACT = StateKey.RING_FACT;
     static final int MOST_TAG_BYTES = StateKey.MAX_NAME_BYTES - FACT.length();
-    private static final long LOOK_NANOS = 50_000_000; // at most one look in this time
+    private static final long LOOK_NANOS = 50_000_000; // minimum interval between evaluations
     private static final long AGAIN_NANOS = 500_000_000;
-    private static final long AGREEMENT_NANOS = 2_000_000_000; // a node that leaves waits so long for the others
-    private static final long HAND_OVER_NANOS = 60_000_000_000L; // and so long until work on lost keys has ended
-    private static final long LONG_PAUSE_NANOS = 1_000_000_000; // others need longer to take over
+    private static final long AGREEMENT_NANOS = 2_000_000_000; // how long a leaving node waits for its peers' votes
+    private static final long HAND_OVER_NANOS = 60_000_000_000L; // and for work on revoked keys to finish
+    private static final long LONG_PAUSE_NANOS = 1_000_000_000; // shorter than any failover
 
-    /** How long a node that has started, or was paused, may not know what the others know. */
+    /** How long a node distrusts its view after startup or a pause. */
     private static final long UNSURE_NANOS = 1_000_000_000;
 
     private final Grapevine node;
     private final Driver driver;
     private final Lanes lanes;
     private final RingSettings settings;
-    private final AtomicInteger pauses = new AtomicInteger(); // after which the keys are still to be given up
-    private final Map<String, Ring> all = new ConcurrentSkipListMap<>(); // calls look a ring up without the lock
+    private final AtomicInteger pauses = new AtomicInteger(); // long pauses whose keys are not released yet
+    private final Map<String, Ring> all = new ConcurrentSkipListMap<>(); // request handlers read it without the lock
     private final Map<String, Participants> byTag = new LinkedHashMap<>(); // guarded by this, like all below
     private long unsureUntilNanos;
     private long lookedNanos = Long.MIN_VALUE / 2;
     private long nextLookNanos = Long.MAX_VALUE;
-    private @Nullable CompletableFuture<Void> handedOver; // null until the node begins to leave
-    private volatile boolean isUsed; // by this node or another one
+    private @Nullable CompletableFuture<Void> handedOver; // null until the node starts leaving
+    private volatile boolean isUsed; // whether this node or a peer has a ring
 
     Rings(Grapevine node, Driver driver, Lanes lanes) {
         this.node = node;
@@ -70,15 +69,15 @@ final class Rings {
         return settings;
     }
 
-    /** False once the node has stopped, and after a long pause until it has given up its keys. */
+    /** Returns false once the node has stopped, and after a long pause until its keys are released. */
     boolean isAwake() {
-        // In this order, since the machine reports a pause before it sets its next deadline.
+        // The order matters: the machine reports a pause before it sets its next deadline.
         return !driver.isOverdue(LONG_PAUSE_NANOS)
                 && pauses.get() == 0
                 && !driver.closed().isDone();
     }
 
-    /** Whether this thread runs code of the application that a hand-over waits for. */
+    /** Returns whether the current thread is running application code that a hand-off waits for. */
     synchronized boolean waitsForThisThread() {
         return all.values().stream().anyMatch(Ring::waitsForThisThread);
     }
@@ -91,7 +90,7 @@ final class Rings {
         return node.name();
     }
 
-    /** Whether {@link #happened} needs this event. */
+    /** Returns whether {@link #happened} needs this event. */
     static boolean concerns(Event event) {
         return event instanceof StateEvent.Changed change
                 ? change.key().isRingFact() || RingSettings.isFact(change.key())
@@ -99,7 +98,7 @@ final class Rings {
                         || event instanceof Paused paused && paused.lostNanos() >= LONG_PAUSE_NANOS;
     }
 
-    /** Called on the loop. Rings have a lane of their own, so that no listener of the application holds them up. */
+    /** Called on the event loop. Rings have their own queue, so that application listeners cannot delay them. */
     void happened(Event event) {
         if (!isUsed && !(event instanceof StateEvent.Changed)) return;
         if (event instanceof Paused) pauses.incrementAndGet();
@@ -121,7 +120,7 @@ final class Rings {
         return ring;
     }
 
-    /** The ring if this node has one of that name. */
+    /** Returns the ring with this name; null if this node has none. */
     @Nullable
     Ring known(String name) {
         return all.get(name);
@@ -153,7 +152,7 @@ final class Rings {
         }
     }
 
-    /** Another member uses this tag. Returns null if this node is overloaded; it then reads all statements later. */
+    /** Starts tracking a tag filter that a peer uses. Returns null and retries later if the command queue is full. */
     private synchronized @Nullable Participants heardOf(String tag) {
         try {
             Participants known = participants(tag);
@@ -165,7 +164,7 @@ final class Rings {
         }
     }
 
-    /** Others may have taken over this node's keys while it did not run. */
+    /** Releases all keys, since peers may have taken them over during the pause. */
     private synchronized void paused() {
         unsureUntilNanos = driver.nowNanos() + UNSURE_NANOS;
         for (Participants each : byTag.values()) each.unsettled();
@@ -173,7 +172,7 @@ final class Rings {
         pauses.decrementAndGet();
     }
 
-    // ---- agreement
+    // ---- hand-off ----
 
     synchronized void lookSoon() {
         if (!byTag.isEmpty()) lookAt(Math.max(driver.nowNanos(), lookedNanos + LOOK_NANOS));
@@ -190,7 +189,7 @@ final class Rings {
     }
 
     private synchronized void look(long atNanos) {
-        if (nextLookNanos != atNanos || driver.closed().isDone()) return; // an earlier look has replaced this one
+        if (nextLookNanos != atNanos || driver.closed().isDone()) return; // superseded by an earlier evaluation
         nextLookNanos = Long.MAX_VALUE;
         lookedNanos = driver.nowNanos();
         boolean settled = true;
@@ -200,13 +199,13 @@ final class Rings {
         } catch (RejectedExecutionException overloaded) {
             settled = false;
         }
-        // An incarnation can grow without an event, if the suspicion never reached this node.
+        // Poll as well: an incarnation can grow without an event if the suspicion never reached this node.
         if (!settled) lookAt(lookedNanos + AGAIN_NANOS);
-        // A little later, since the others must receive this node's last statement before they take its keys.
+        // Delayed, since peers must receive this node's last vote before they can take its keys.
         if (handedOver != null && isEmpty()) handedOver.completeOnTimeout(null, 2 * LOOK_NANOS, TimeUnit.NANOSECONDS);
     }
 
-    /** Takes the steps that are possible now. Returns whether there is nothing left to do. */
+    /** Advances the hand-off as far as the votes allow. Returns whether it is complete. */
     private boolean agree(Participants participants) {
         List<Ring> rings = all.values().stream()
                 .filter(ring -> ring.participants() == participants)
@@ -246,23 +245,26 @@ final class Rings {
         }
     }
 
-    /** A node that is overloaded or full refuses writes. No key moves in the cluster until it repeats its statement. */
+    /**
+     * Retries a vote that was rejected because the node was overloaded or its state is full. No key moves in the
+     * cluster until it succeeds.
+     */
     private synchronized void stateAgain(Participants participants) {
         participants.lostOwn();
         lookAt(driver.nowNanos() + AGAIN_NANOS);
     }
 
     /**
-     * Gives this node's keys to the others, and takes none from now on.
+     * Hands off this node's keys and stops acquiring new ones.
      *
-     * @return completes when the others know that they may take them, and at the latest after a minute
+     * @return completes when peers can take the keys, or after one minute
      */
     synchronized CompletableFuture<Void> handOver() {
         if (handedOver != null) return handedOver;
         CompletableFuture<Void> done = driver.promise();
         handedOver = done;
         if (isEmpty()) done.complete(null);
-        // If the others do not agree in time, or cannot be told, the node gives up its keys by itself.
+        // If peers do not agree in time, or the weight cannot be published, release unilaterally.
         else after(dropWeight() ? AGREEMENT_NANOS : 1).thenRunAsync(this::releaseAll, driver.work());
         driver.closed().thenRun(() -> done.complete(null));
         return done.completeOnTimeout(null, HAND_OVER_NANOS, TimeUnit.NANOSECONDS);
@@ -277,7 +279,7 @@ final class Rings {
         lookSoon();
     }
 
-    /** Returns false if this node's tags have no room for the weight, or the node is overloaded. */
+    /** Sets this node's weight to 0. Returns false if the tags have no room for it or the node is overloaded. */
     private boolean dropWeight() {
         Map<String, String> tags = new TreeMap<>();
         try {

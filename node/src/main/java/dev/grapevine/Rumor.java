@@ -4,15 +4,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 
 /**
- * A rumor that arrived, or one of this node's own.
+ * A delivered rumor, from a peer or from this node.
  *
- * @param origin the name of the node that wrote it
- * @param bytes a copy for the listener
- * @param at when it arrived here
+ * @param origin the name of the node that started it
+ * @param bytes a copy of the payload
+ * @param at when this node received it
  */
-@SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record Rumor(String origin, byte[] bytes, Instant at) {
-    /** The bytes as UTF-8. */
+    /** Returns the payload decoded as UTF-8. */
     public String text() {
         return new String(bytes, StandardCharsets.UTF_8);
     }

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks seeds as soon as the application gives them. Otherwise a node with a misspelt seed would stay alone without an
- * error.
+ * Validates seed addresses eagerly. Seeds are retried indefinitely, so a typo would otherwise leave the node alone
+ * without an error.
  */
 final class Seeds {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?");
@@ -17,10 +17,10 @@ final class Seeds {
     private Seeds() {}
 
     /**
-     * Splits the text at commas and checks each part.
+     * Parses a comma-separated list of seeds.
      *
-     * @param text {@code host:port}, {@code 10.0.0.5:7946}, {@code [::1]:7946}; the default port is the node's own
-     * @throws IllegalArgumentException with a sentence for people if a part is none of these
+     * @param text {@code host:port}, {@code 10.0.0.5:7946} or {@code [::1]:7946}; the port is optional
+     * @throws IllegalArgumentException if an element is malformed
      */
     static List<String> parse(String text) {
         List<String> seeds = new ArrayList<>();
@@ -33,7 +33,10 @@ final class Seeds {
         return seeds;
     }
 
-    /** Adds the seeds of all valid texts to {@code good}. Returns what is wrong with the others; null if nothing is. */
+    /**
+     * Adds the seeds of all valid lists to {@code valid}. Returns the error for the invalid ones; null if there are
+     * none.
+     */
     static @Nullable IllegalArgumentException parseAll(String[] texts, List<String> good) {
         IllegalArgumentException malformed = null;
         for (String text : texts) {
@@ -47,12 +50,12 @@ final class Seeds {
         return malformed;
     }
 
-    /** Whether a valid seed contains a port. */
+    /** Returns whether a valid seed includes a port. */
     static boolean hasPort(String seed) {
         return seed.indexOf(':', seed.indexOf(']') + 1) >= 0;
     }
 
-    /** What is wrong with a host or address, as the rest of a sentence; null if nothing is. */
+    /** Validates a host or address. Returns what is wrong with it; null if it is valid. */
     static @Nullable String fault(String seed) {
         if (seed.isEmpty()) return "is empty: name a member as HOST:PORT, or leave the seeds out";
         if (seed.startsWith("[")) {

@@ -3,10 +3,10 @@ package dev.grapevine;
 import java.util.List;
 
 /**
- * The result of waiting for an update.
+ * The outcome of waiting for a write to replicate.
  *
- * @param members the view whose members were asked, by name
- * @param count how many of them have the update
- * @param viewChanged whether the view changed since the wait began
+ * @param members the names of the members in the view that was waited for
+ * @param count how many of them have the write
+ * @param viewChanged whether the membership changed during the wait
  */
 public record Seen(List<String> members, int count, boolean viewChanged) {}

@@ -8,21 +8,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A service that a node offers, with the state of its health checks.
- *
+ * A service registration with the results of its health checks. Immutable.
  * <pre>{@code
  * node.services().register(Service.named("web").port(8080).tags("v2"));
  * }</pre>
  *
- * @param id unique on its node, by default the name
- * @param name under which others look for the service
- * @param address where it listens; empty for the node's own address
- * @param port {@code 0..65535}; 0 if it has none
- * @param tags words that describe it
- * @param metadata further attributes, by name
- * @param weight how many clients it takes beside the others, {@code 1..65535}
- * @param checks its health checks; without any it counts as healthy
- * @param expiry how long the others list it after its node has failed; zero for as long as they remember the node
+ * @param id unique on its node; defaults to the name
+ * @param name the name that clients look up
+ * @param address where it listens; empty for the node's address
+ * @param port {@code 0..65535}; 0 for none
+ * @param tags free-form labels
+ * @param metadata free-form key-value attributes
+ * @param weight relative load balancing weight, {@code 1..65535}
+ * @param checks its health checks; a service without checks is healthy
+ * @param expiry how long it stays listed after its node fails; zero for until the node is reaped
  */
 public record Service(
         String id,
@@ -34,11 +33,11 @@ public record Service(
         int weight,
         List<Check> checks,
         Duration expiry) {
-    /** The state of a check, or of all that belong together: the worst counts. */
+    /** The status of a check. A service has the worst status of its checks. */
     public enum Health {
         /** Clients may use the service. */
         PASSING,
-        /** The service works, but needs a look. */
+        /** The service is degraded. */
         WARNING,
         /** Clients must not use the service. */
         CRITICAL;
@@ -49,12 +48,12 @@ public record Service(
     }
 
     /**
-     * The last result of a health check.
+     * The latest result of a health check.
      *
      * @param id unique on its node
-     * @param name for people
-     * @param health the result
-     * @param output a short remark, such as an error
+     * @param name display name
+     * @param health the status
+     * @param output short diagnostic text, such as an error message
      */
     public record Check(String id, String name, Health health, String output) {}
 
@@ -70,51 +69,51 @@ public record Service(
         checks = List.copyOf(checks);
     }
 
-    /** A service without a port, tags, metadata and checks. */
+    /** Returns a service without a port, tags, metadata or checks. */
     public static Service named(String name) {
         return new Service(name, name, "", 0, List.of(), Map.of(), 1, List.of(), Duration.ZERO);
     }
 
-    /** The same with another id, for several services of one name on one node. */
+    /** Returns a copy with this id, to register several instances of a service on one node. */
     public Service id(String id) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
-    /** The same at another address than the node's. */
+    /** Returns a copy with an address other than the node's. */
     public Service address(String address) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
-    /** The same with a port. */
+    /** Returns a copy with this port. */
     public Service port(int port) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
-    /** The same with these tags. */
+    /** Returns a copy with these tags. */
     public Service tags(String... tags) {
         return new Service(id, name, address, port, List.of(tags), metadata, weight, checks, expiry);
     }
 
-    /** The same with this metadata. */
+    /** Returns a copy with this metadata. */
     public Service metadata(Map<String, String> metadata) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
-    /** The same with another weight. */
+    /** Returns a copy with this weight. */
     public Service weight(int weight) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
     /**
-     * The same, but listed for only this time after its node has failed. It comes back if the node returns. A member that
-     * starts later asks the others when the node failed, and lists the service until one has answered. A member that is
-     * alone keeps it.
+     * Returns a copy that stays listed only this long after its node fails, and reappears if the node returns. A member
+     * that joins later lists the service until a peer has told it when the node failed. A member without live peers
+     * never expires it.
      */
     public Service expiry(Duration expiry) {
         return new Service(id, name, address, port, tags, metadata, weight, checks, expiry);
     }
 
-    /** The same with a check, which replaces one with the same id. */
+    /** Returns a copy with this check, replacing any check with the same id. */
     public Service with(Check check) {
         List<Check> all = new ArrayList<>(checks);
         all.removeIf(each -> each.id().equals(check.id()));
@@ -123,12 +122,12 @@ public record Service(
         return new Service(id, name, address, port, tags, metadata, weight, all, expiry);
     }
 
-    /** The worst result of all checks. */
+    /** Returns the worst status of all checks. */
     public Health health() {
         return checks.stream().map(Check::health).reduce(Health.PASSING, Health::worse);
     }
 
-    /** The metadata in the order of their names. */
+    /** Returns the metadata sorted by key. */
     Map<String, String> sortedMetadata() {
         return new TreeMap<>(metadata);
     }

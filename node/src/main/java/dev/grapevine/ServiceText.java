@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A service as a fact: {@code web?port=8080&tag=v2&meta=zone:a&check=ttl:Alive:passing:}, readable for people. */
+/**
+ * Encodes a service as a human-readable node state value: {@code
+ * web?port=8080&tag=v2&meta=zone:a&check=ttl:Alive:passing:}.
+ */
 final class ServiceText {
     private static final int MAX_CHARS = 16_384;
 
@@ -53,7 +56,7 @@ final class ServiceText {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    /** Reads what a member wrote; null if it is not a service. Unknown fields are ignored. */
+    /** Parses a value written by a peer; returns null if it is malformed. Unknown fields are ignored. */
     static @Nullable Service parse(String id, String text) {
         int end = text.indexOf('?');
         if (end < 0 || text.length() > MAX_CHARS) return null;

@@ -23,10 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services that the members offer. Each node registers its own; all nodes know them within a moment. Reads are
- * local. A process that has a directory and restarts keeps its services for a minute, and longer only if it registers
- * them again.
- *
+ * The service registry. Each node registers its own services, which are replicated to all members; lookups are local.
+ * After a restart with a data directory, a node's previous services stay registered for one minute and are then removed
+ * unless it has registered them again.
  * <pre>{@code
  * node.services().register(Service.named("web").port(8080));
  * List<Instance> web = other.services().healthy("web");
@@ -34,34 +33,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Services {
     /**
-     * A service on one node.
+     * A service instance.
      *
-     * @param node that offers it
-     * @param service as the node described it
+     * @param node the member that hosts it
+     * @param service its registration
      */
     public record Instance(Member node, Service service) {
-        /** The worst of the service's checks. It is critical if the node has failed. */
+        /** Returns the worst status of the service's checks, or critical if the node has failed. */
         public Health health() {
             return node.isLive() ? service.health() : Health.CRITICAL;
         }
 
-        /** Where clients reach the service: its own address or the node's. */
+        /** Returns the address for clients: the service's own if it has one, otherwise the node's. */
         public String address() {
             return service.address().isEmpty() ? node.address().host() : service.address();
         }
     }
 
-    /** How long the services of an earlier process stay if this one does not register them. */
+    /** How long the services of a previous process stay registered. */
     private static final long EARLIER_NANOS = 60_000_000_000L;
 
     private static final String PREFIX = "service/";
 
     private final Grapevine node;
     private final Expiries expiries;
-    private final Set<String> registered = new HashSet<>(); // ids, by this process; guarded by itself
+    private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
     private final CopyOnWriteArrayList<Consumer<? super String>> listeners = new CopyOnWriteArrayList<>();
     private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
-    // By the service's name, its owner and its id; guarded by this.
+    // Indexed by service name, owner and id; guarded by this.
     private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName = new TreeMap<>();
     private Map<String, Member> members = Map.of(); // guarded by this
     private long version = -1; // of members
@@ -78,7 +77,7 @@ public final class Services {
         expiries.answerOthers();
     }
 
-    /** Reads everything anew: at first, and after a slow listener has made this node drop events. */
+    /** Rebuilds the index: at startup, and after events were dropped because of a slow listener. */
     private void readAll() {
         List<Member> all = node.members();
         Set<String> owners = new TreeSet<>();
@@ -91,7 +90,7 @@ public final class Services {
         changed(names());
     }
 
-    /** The services of an earlier process, which the disk has kept, end soon unless this process registers them too. */
+    /** Schedules the removal of services restored from disk that this process does not register again. */
     static void withdrawEarlierSoon(Grapevine node, Driver driver) {
         driver.<Void>promise()
                 .completeOnTimeout(null, EARLIER_NANOS, TimeUnit.NANOSECONDS)
@@ -99,9 +98,9 @@ public final class Services {
     }
 
     /**
-     * Offers a service at this node, or replaces the one with the same id.
+     * Registers a service on this node, replacing any service with the same id.
      *
-     * @return the update once it is made; fails with a message about the limit if the description is too long
+     * @return completes when the write is applied locally; fails if the registration is too large
      */
     public CompletableFuture<Update> register(Service service) {
         try {
@@ -115,7 +114,7 @@ public final class Services {
         }
     }
 
-    /** Withdraws a service of this node. */
+    /** Deregisters a service of this node. */
     public CompletableFuture<Update> deregister(String id) {
         synchronized (registered) {
             registered.remove(id);
@@ -123,7 +122,7 @@ public final class Services {
         }
     }
 
-    /** Withdraws the services that an earlier process of this node registered and this one has not. */
+    /** Removes the services that only a previous process of this node registered. */
     private void withdrawEarlier() {
         synchronized (registered) {
             for (String key : node.facts().of(node.name()).keySet())
@@ -132,7 +131,7 @@ public final class Services {
         }
     }
 
-    /** All services of that name, those in bad health included, in the order of their nodes and ids. */
+    /** Returns all instances of a service, including unhealthy ones, sorted by node and id. */
     public synchronized List<Instance> find(String name) {
         List<Instance> found = new ArrayList<>();
         byName.getOrDefault(name, new TreeMap<>()).forEach((owner, services) -> {
@@ -142,26 +141,26 @@ public final class Services {
         return found;
     }
 
-    /** The services of that name that clients may use: all their checks pass, and their node is alive. */
+    /** Returns the instances of a service whose checks all pass and whose node is live. */
     public List<Instance> healthy(String name) {
         return find(name).stream()
                 .filter(each -> each.health() == Health.PASSING)
                 .toList();
     }
 
-    /** The services of a node. */
+    /** Returns the services of a member. */
     public synchronized List<Service> of(String member) {
         return List.copyOf(byOwner.getOrDefault(member, new TreeMap<>()).values());
     }
 
-    /** The names of all services, in ascending order. */
+    /** Returns the names of all services in ascending order. */
     public synchronized Set<String> names() {
         return new TreeSet<>(byName.keySet());
     }
 
     /**
-     * Adds a listener that receives the name of each service that has changed: an instance came, went or has another
-     * health, or its node failed or returned.
+     * Adds a listener that receives a service's name whenever one of its instances is registered, deregistered or
+     * changes health, or the instance's node changes status.
      */
     public Subscription listen(Consumer<? super String> listener) {
         listeners.add(listener);
@@ -191,14 +190,14 @@ public final class Services {
         changed(new HashSet<>(namesOf(name)));
     }
 
-    /** Reads all services of a member again. */
+    /** Re-reads all services of a member. */
     void refreshAll(String owner) {
         Set<String> keys = new TreeSet<>(node.facts().of(owner).keySet());
         for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
         for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
     }
 
-    /** Reads a fact again. This gives the right result in whatever order the changes are heard of. */
+    /** Re-reads one entry from the replica instead of applying the event, so the order of events does not matter. */
     private void refresh(String owner, String key) {
         String id = key.substring(PREFIX.length());
         Set<String> names = new HashSet<>();
@@ -215,7 +214,7 @@ public final class Services {
             if (Objects.equals(before, now)) return;
             if (before != null) {
                 names.add(before.name());
-                // Both exist as long as they have a service.
+                // Both maps exist while they contain a service.
                 SortedMap<String, SortedMap<String, Service>> owners =
                         Objects.requireNonNull(byName.get(before.name()));
                 SortedMap<String, Service> same = Objects.requireNonNull(owners.get(owner));

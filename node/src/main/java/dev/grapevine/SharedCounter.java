@@ -8,10 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * A counter that any node may change in both directions. Each change counts exactly once (a PN-counter).
- *
+ * A replicated counter that any node may increment or decrement (a PN-counter CRDT). Each change counts exactly once.
  * <pre>{@code
- * node.counter("requests").add(1);
+ * node.state().counter("requests").add(1);
  * }</pre>
  */
 public final class SharedCounter {
@@ -23,21 +22,21 @@ public final class SharedCounter {
         this.name = name;
     }
 
-    /** The sum of all changes that this node knows. */
+    /** Returns the sum of all changes on the local replica. */
     public long value() {
         return replica.read(store -> Counters.value(store, name));
     }
 
     /**
-     * Changes the counter.
+     * Adds to the counter.
      *
-     * @param by at most 2^40 in either direction
+     * @param by positive or negative, at most 2^40 in magnitude
      */
     public CompletableFuture<Update> add(long by) {
         return replica.update(new StateCommand.Count(name, by));
     }
 
-    /** Adds a listener for the value. Changes in quick succession may arrive as one. */
+    /** Adds a listener for the value. Rapid changes may be coalesced. */
     public Subscription listen(LongConsumer listener) {
         AtomicLong last = new AtomicLong(value());
         return replica.listen(Spaces.counter(name), key -> true, change -> {

@@ -15,17 +15,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map that any node may write. It keeps concurrent values side by side as siblings. A write replaces exactly the
- * siblings that its author has seen (Dynamo's semantics, with dotted version vectors).
- *
+ * A replicated multi-value map, a CRDT that any node may write. As in Dynamo and Riak, concurrent writes are kept as
+ * siblings, and a write supersedes exactly the siblings in its causal context (dotted version vectors).
  * <pre>{@code
- * SharedMap carts = node.shared("carts");
- * SharedMap.Read cart = carts.get("alice");
+ * MultiValueMap carts = node.state().multiValueMap("carts");
+ * MultiValueMap.Read cart = carts.get("alice");
  * carts.put("alice", merge(cart.values()), cart);
  * }</pre>
  */
 public final class SharedMap {
-    /** The present values of a key at this node. Pass this object to a write that is based on it. */
+    /** The siblings of a key together with their causal context. Pass it to the write that is based on it. */
     public static final class Read {
         private final List<byte[]> values = new ArrayList<>();
         private final Context context;
@@ -37,19 +36,19 @@ public final class SharedMap {
                     values.add(each.value().bytes().clone());
         }
 
-        /** The values: none if the key is missing, several after concurrent writes. */
+        /** Returns the values: none if the key is absent, several after concurrent writes. */
         public List<byte[]> values() {
             return List.copyOf(values);
         }
 
-        /** The values as UTF-8. */
+        /** Returns the values decoded as UTF-8. */
         public List<String> texts() {
             return values.stream()
                     .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                     .toList();
         }
 
-        /** Whether there are several values to merge. */
+        /** Returns whether there are conflicting values to merge. */
         public boolean hasSiblings() {
             return values.size() > 1;
         }
@@ -60,7 +59,7 @@ public final class SharedMap {
         }
     }
 
-    /** A key changed; {@code now} has its new values. */
+    /** A changed key and its current siblings. */
     public record Change(String key, Read now) {}
 
     private final Replica replica;
@@ -71,42 +70,42 @@ public final class SharedMap {
         this.space = Spaces.shared(name);
     }
 
-    /** The present values of a key at this node. */
+    /** Returns the siblings of a key from the local replica. */
     public Read get(String key) {
         return replica.read(store -> new Read(store.get(StateKey.shared(space, key))));
     }
 
-    /** The keys with a value, in ascending order. */
+    /** Returns the keys in ascending order. */
     public Set<String> keys() {
         return replica.names(space);
     }
 
-    /** Replaces all values of the key that this node has. */
+    /** Sets a key, superseding all siblings on the local replica. */
     public CompletableFuture<Update> put(String key, byte[] value) {
         return write(key, value, null);
     }
 
-    /** Replaces all values of the key that this node has by a text. */
+    /** Sets a key to a UTF-8 string, superseding all siblings on the local replica. */
     public CompletableFuture<Update> put(String key, String text) {
         return write(key, text.getBytes(StandardCharsets.UTF_8), null);
     }
 
-    /** Replaces exactly the values in {@code seen}. Others stay as siblings. */
+    /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
     public CompletableFuture<Update> put(String key, byte[] value, Read seen) {
         return write(key, value, seen);
     }
 
-    /** Replaces exactly the values in {@code seen} by a text. */
+    /** Sets a key to a UTF-8 string, superseding exactly the siblings in {@code context}. */
     public CompletableFuture<Update> put(String key, String text, Read seen) {
         return write(key, text.getBytes(StandardCharsets.UTF_8), seen);
     }
 
-    /** Removes all values of the key that this node has. A concurrent write stays. */
+    /** Deletes all siblings on the local replica. A concurrent write survives. */
     public CompletableFuture<Update> remove(String key) {
         return write(key, null, null);
     }
 
-    /** Removes exactly the values in {@code seen}. */
+    /** Deletes exactly the siblings in {@code context}. */
     public CompletableFuture<Update> remove(String key, Read seen) {
         return write(key, null, seen);
     }

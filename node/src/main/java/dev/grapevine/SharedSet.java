@@ -7,11 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A set that any node may change (an OR-set). A removal only covers additions that its author has seen, so an addition
- * wins against a concurrent removal.
- *
+ * A replicated observed-remove set (OR-Set), a CRDT that any node may change. A remove covers only the adds that its
+ * replica has seen, so an add wins against a concurrent remove.
  * <pre>{@code
- * node.set("drained").add("rack-7");
+ * node.state().set("drained").add("rack-7");
  * }</pre>
  */
 public final class SharedSet {
@@ -28,12 +27,12 @@ public final class SharedSet {
         this.space = Spaces.set(name);
     }
 
-    /** Whether this node sees the element in the set. */
+    /** Returns whether the local replica contains the element. */
     public boolean contains(String element) {
         return replica.latest(StateKey.shared(space, element)).isPresent();
     }
 
-    /** The elements in ascending order. */
+    /** Returns the elements in ascending order. */
     public Set<String> elements() {
         return replica.names(space);
     }
@@ -52,7 +51,7 @@ public final class SharedSet {
     public Subscription listen(Consumer<? super Change> listener) {
         return replica.listen(space, element -> true, change -> {
             boolean isIn = change.after().hasValue();
-            // If several nodes add an element at once, its entry changes although the element was in the set before.
+            // Concurrent adds change the entry without changing the set.
             if (isIn != change.before().hasValue())
                 listener.accept(new Change(change.key().name(), isIn));
         });

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The state of replication at this node. */
+/** Reports on state replication at this node. */
 public final class State {
     private final Replica replica;
     private final Supplier<CompletableFuture<Void>> stored;
@@ -19,8 +19,9 @@ public final class State {
     }
 
     /**
-     * How many members are known to have all writes of this node. A call makes the node track this for the next minute.
-     * The first result only covers updates that somebody waited for; after a few exchanges the results cover all.
+     * Returns how many members are known to have all of this node's writes. Each call enables tracking for the next
+     * minute. The first result covers only writes that a caller waited for; after a few gossip rounds it covers all
+     * writes.
      */
     public Convergence convergence() {
         follow();
@@ -41,22 +42,22 @@ public final class State {
         replica.driver().command(new StateCommand.Follow());
     }
 
-    /** Equal on nodes that show the same facts and shared entries. */
+    /** Returns a hash of the visible state. It is equal on nodes that have converged. */
     public long digest() {
         return replica.read(StateStore::contentHash);
     }
 
-    /** Number of keys with a value. */
+    /** Returns the number of keys with a value. */
     public int size() {
         return replica.read(StateStore::size);
     }
 
-    /** Number of removals that this node remembers because a member may not have seen them. */
+    /** Returns the number of tombstones kept because some member may not have seen them yet. */
     public int tombstones() {
         return replica.read(StateStore::tombstones);
     }
 
-    /** Bytes sent for replicated state. */
+    /** Returns the total bytes sent for state replication. */
     public long sentBytes() {
         return replica.driver().read(() -> replica.machine().get().sentBytes());
     }

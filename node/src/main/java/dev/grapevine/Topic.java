@@ -14,27 +14,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends messages to all members over a spanning tree, with about one copy per member. Created by {@link
- * Grapevine#topic}; immutable and thread-safe.
- *
+ * A pub/sub topic. Messages are broadcast to all members over a spanning tree, at about one copy per member. Created by
+ * {@link Grapevine#topic}; immutable and thread-safe.
  * <pre>{@code
  * Topic deploy = node.topic("deploy");
- * deploy.subscribe(message -> System.out.println(message.origin() + ": " + message.text()));
+ * deploy.subscribe(message -> System.out.println(message.origin() + ": " + message.asString()));
  * deploy.publish("version 7");
  * }</pre>
  */
 public final class Topic {
     /**
-     * A message from this or another node.
+     * A delivered message, from a peer or from this node.
      *
-     * @param origin the name of the node that published it
-     * @param sequence number among that node's messages on the topic, from 1
-     * @param bytes a copy for the subscriber
-     * @param at when it arrived here
+     * @param origin the name of the publisher
+     * @param sequence per publisher and topic, starting at 1
+     * @param bytes a copy of the payload
+     * @param at when this node received it
      */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Message(String origin, long sequence, byte[] bytes, Instant at) {
-        /** The bytes as UTF-8. */
+        /** Returns the payload decoded as UTF-8. */
         public String text() {
             return new String(bytes, StandardCharsets.UTF_8);
         }
@@ -46,16 +45,16 @@ public final class Topic {
     }
 
     /**
-     * How many members have a message.
+     * The delivery status of a message.
      *
-     * @param have members that are known to have it
-     * @param members all live members
+     * @param have number of members known to have received it
+     * @param members number of live members
      */
     public record Delivery(int have, int members) {}
 
     /**
-     * Messages {@code first..last} of a node that no member stores any more. If this node was away for nearly a day or
-     * longer, the others have forgotten what it missed. Then the origin is empty, and both numbers are 0.
+     * A publisher's messages {@code first..last}, which no member retains any longer. After an outage of about a day or
+     * more, even the range is unknown; the origin is then empty and both numbers are 0.
      */
     public record Loss(String origin, long first, long last) {}
 
@@ -73,14 +72,15 @@ public final class Topic {
             this.driver = driver;
         }
 
-        /** The number among this node's messages on the topic, from 1. */
+        /** Returns the message's sequence number, per publisher and topic, starting at 1. */
         public long sequence() {
             return sequence;
         }
 
         /**
-         * How many members have reported this message so far. The first call asks them to report. Fails with {@link
-         * RefusedException} after the retention window. Members do not report {@link Guarantee#BEST_EFFORT} messages.
+         * Returns how many members have acknowledged this message so far. The first call requests the acknowledgements.
+         * Fails with {@link RefusedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages are
+         * not acknowledged.
          */
         public CompletableFuture<Delivery> delivery() {
             return driver.command(new TopicCommand.Ask(source, sequence), answer -> {
@@ -90,7 +90,7 @@ public final class Topic {
         }
 
         /**
-         * Completes when all live members have reported this message, usually within 0.1 s. Fails like {@link
+         * Returns a future that completes when all live members have acknowledged this message. Fails like {@link
          * #delivery}.
          */
         public CompletableFuture<Delivery> awaitDelivered() {
@@ -123,7 +123,7 @@ public final class Topic {
     }
 
     private Topic(Listeners listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
-        new Source(name, "x", 0, guarantee, retentionMillis); // checks the limits
+        new Source(name, "x", 0, guarantee, retentionMillis); // validates the arguments
         this.listeners = listeners;
         this.driver = driver;
         this.name = name;
@@ -131,26 +131,29 @@ public final class Topic {
         this.retentionMillis = retentionMillis;
     }
 
-    /** The topic's name. */
+    /** Returns the topic's name. */
     public String name() {
         return name;
     }
 
-    /** The guarantee for messages published with this object. */
+    /** Returns the guarantee for messages published through this object. */
     public Guarantee guarantee() {
         return guarantee;
     }
 
-    /** The same topic with another guarantee for published messages; the default is {@link Guarantee#REPAIRED}. */
+    /**
+     * Returns this topic with another delivery guarantee for published messages; the default is {@link
+     * Guarantee#REPAIRED}.
+     */
     public Topic withGuarantee(Guarantee guarantee) {
         return new Topic(listeners, driver, name, guarantee, retentionMillis);
     }
 
     /**
-     * The same topic with another retention window. Members keep a message for that time, if their memory allows, for
-     * members that lack it.
+     * Returns this topic with another retention window for published messages. Members keep a message for
+     * retransmission this long, as far as {@link Builder#topicMemory} allows.
      *
-     * @param retention up to a day; the default is a minute
+     * @param retention up to one day; the default is one minute
      */
     public Topic withRetention(Duration retention) {
         if (retention.isNegative() || retention.toMillis() > Source.MAX_RETENTION_MILLIS)
@@ -158,17 +161,17 @@ public final class Topic {
         return new Topic(listeners, driver, name, guarantee, (int) retention.toMillis());
     }
 
-    /** Publishes a text; see {@link #publish(byte[])}. */
+    /** Publishes a UTF-8 string; see {@link #publish(byte[])}. */
     public CompletableFuture<Publication> publish(String text) {
         return publish(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Publishes up to 64 MiB to all members, this node included. Small messages travel along the tree; members fetch
-     * large ones from each other in checked chunks.
+     * Publishes a message of up to 64 MiB to all members, including this node. Small messages are pushed along the
+     * tree; large ones are fetched from peers in checksummed chunks.
      *
-     * @return completes once the message is on its way. This takes longer while the members next to this node have too
-     *     many unconfirmed messages. Fails with {@link RefusedException} if too many messages wait
+     * @return completes once the message is sent. This is the backpressure: it is delayed while this node's neighbors
+     *     have too many unacknowledged messages. Fails with {@link RefusedException} if the publish queue is full
      * @throws IllegalArgumentException above 64 MiB
      */
     public CompletableFuture<Publication> publish(byte[] bytes) {
@@ -180,8 +183,8 @@ public final class Topic {
     }
 
     /**
-     * Adds a listener for all messages on the topic from now on, from any node. It receives each once. If a listener is
-     * 16,384 events behind, it misses the next ones, and the log gives their number.
+     * Adds a listener for all future messages on this topic, each delivered once. If the node's listeners fall 16,384
+     * events behind, further events are dropped and their number is logged.
      */
     public Subscription subscribe(Consumer<? super Message> listener) {
         return listeners.add(event -> {
@@ -196,8 +199,8 @@ public final class Topic {
     }
 
     /**
-     * Adds a listener for messages on the topic that this node will never receive, because it was away for longer than
-     * the retention window.
+     * Adds a listener for messages that this node will never receive, because it was unreachable for longer than they
+     * were retained.
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
         return listeners.add(event -> {

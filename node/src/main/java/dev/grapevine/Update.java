@@ -6,10 +6,7 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A write to replicated state by this node. The write spreads to all members, and this object can wait until members
- * have it.
- */
+/** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
 public final class Update {
     private final dev.grapevine.state.Update update;
     private final Driver driver;
@@ -20,18 +17,18 @@ public final class Update {
     }
 
     /**
-     * Completes when every live member that this node knows has this update, or one that replaced it. It also waits for
-     * members that join meanwhile, but not for those that leave or fail; {@link Seen#viewChanged} shows whether this
-     * happened. A member counts only if it also has all earlier writes of this node to shared entries, large values
-     * included; for a fact, all earlier facts.
+     * Returns a future that completes when every live member has this write or one that supersedes it. Members that
+     * join meanwhile are included, and those that leave or fail are not; see {@link Seen#viewChanged}. A member counts
+     * only once it also has all of this node's earlier writes of the same kind (shared collections, or node state),
+     * including large values.
      */
     public CompletableFuture<Seen> awaitSeenByEveryone() {
         return await(-1);
     }
 
     /**
-     * Completes when a majority of all members, failed ones included, has this update. A node that was given seeds first
-     * waits until it has met another member. Members that the cluster has forgotten do not count, see {@link
+     * Returns a future that completes when a majority of all known members, including failed ones, has this write. A
+     * node with seeds must first contact another member. Reaped members do not count; see {@link
      * Builder#forgetFailedAfter}.
      */
     public CompletableFuture<Seen> awaitSeenByQuorum() {
@@ -39,9 +36,9 @@ public final class Update {
     }
 
     /**
-     * Completes when {@code members} live members have this update.
+     * Returns a future that completes when {@code members} live members have this write.
      *
-     * @param members this node included, {@code >= 1}; refused if there are fewer
+     * @param members including this node, {@code >= 1}; the future fails if the cluster has fewer
      */
     public CompletableFuture<Seen> awaitSeenBy(int members) {
         if (members < 1) throw new IllegalArgumentException(members + " members are not at least 1");
@@ -55,11 +52,11 @@ public final class Update {
         });
     }
 
-    /** The key and the number of the update. */
+    /** Returns the key and version of the write. */
     @Override
     public String toString() {
         StateKey key = update.key();
-        String collection = key.isShared() ? key.space().substring(1) : key.owner(); // without the letter for its kind
+        String collection = key.isShared() ? key.space().substring(1) : key.owner(); // without the type prefix
         return collection + "/" + key.name() + ":" + update.version();
     }
 }

@@ -10,18 +10,21 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Provides other threads with a cheap view of a machine: whether it has changed, and how many members are alive. */
+/**
+ * Routes a machine's events to the store, the log and the library's own handlers, and publishes the membership version
+ * and live count for lock-free reads by other threads.
+ */
 final class Watch implements Tap {
     private final NodeMachine machine;
     private final Listeners listeners;
     private final @Nullable Consumer<? super Event> keeper;
     private final @Nullable Journal journal;
-    private final List<Event> early = new ArrayList<>(); // for the library, before it is ready; guarded by this
+    private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
     private @Nullable Consumer<? super Event> library; // guarded by this
     private volatile long version;
     private volatile int live;
 
-    /** @param keeper receives every event at once on the loop, even without listeners */
+    /** @param keeper receives every event synchronously on the event loop, even without listeners */
     Watch(
             NodeMachine machine,
             Listeners listeners,
@@ -36,8 +39,8 @@ final class Watch implements Tap {
     }
 
     /**
-     * Sets the handler for what must not wait behind the application's listeners: calls of other members, questions of
-     * tools, and what rings need. It is called on the loop and must not block.
+     * Sets the handler for events that must not queue behind application listeners: RPC requests, inspection requests
+     * and ring events. It is called on the event loop and must not block.
      */
     synchronized void onOwnEvent(Consumer<? super Event> handler) {
         library = handler;

@@ -1,15 +1,15 @@
 /**
- * Gossip for Java services. {@link dev.grapevine.Grapevine} is a node of a cluster and the entry to everything else:
- *
+ * Gossip for Java services. {@link dev.grapevine.Grapevine} is a cluster node and the entry point to everything else:
  * <ul>
- *   <li>members, and the evidence for their status: {@link dev.grapevine.membership.Member}, {@link
- *       dev.grapevine.membership.Status}, {@link dev.grapevine.membership.Evidence}
- *   <li>messages to all members: {@link dev.grapevine.Topic} over a tree, or {@link
- *       dev.grapevine.Grapevine#gossip(String) gossip} by random exchange
- *   <li>shared state: {@link dev.grapevine.LatestMap}, {@link dev.grapevine.SharedMap}, {@link
- *       dev.grapevine.SharedSet}, {@link dev.grapevine.SharedCounter}, {@link dev.grapevine.Facts}
- *   <li>questions to many members: {@link dev.grapevine.Query}; statistics over the whole cluster: {@link
- *       dev.grapevine.Aggregate}
+ * <li>membership and failure detection: {@link dev.grapevine.membership.Member}, {@link
+ *     dev.grapevine.membership.Status}, {@link dev.grapevine.membership.Evidence}
+ * <li>broadcast: {@link dev.grapevine.Topic} (pub/sub over a spanning tree) and {@link
+ *     dev.grapevine.Grapevine#gossip(String) rumors}
+ * <li>replicated state (CRDTs): {@link dev.grapevine.ReplicatedState}
+ * <li>request-response: {@link dev.grapevine.Rpc} to one member, {@link dev.grapevine.Query} to many
+ * <li>sharding: {@link dev.grapevine.Ring}
+ * <li>service discovery: {@link dev.grapevine.Services}
+ * <li>cluster-wide statistics: {@link dev.grapevine.Aggregate}
  * </ul>
  */
 @NullMarked

@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records every input of one machine, and the hash of every effect, in a ring of files with a limited size. The
- * machine's thread copies records into blocks and never waits. A virtual thread writes the blocks. If the disk is too
- * slow, blocks are dropped and counted, and the recording has a gap. If the process dies, at most the last {@value
- * #MOST_MILLIS} ms of inputs are missing.
+ * Records every input of one machine, and a hash of its effects, in rotating segment files of bounded total size. The
+ * event loop copies records into blocks and never waits for the disk; a virtual thread writes the blocks. If the disk
+ * is too slow, blocks are dropped and counted, leaving a gap. A crash loses at most the last {@value #MOST_MILLIS} ms
+ * of inputs.
  *
- * <p>Call {@link #around} before a loop runs the machine, and {@link #close} after the loop has stopped it.
+ * <p>Call {@link #around} before the machine starts, and {@link #close} after it has stopped.
  */
 public final class Recorder implements AutoCloseable {
-    /** Greatest age of records that are not being written yet, as long as inputs arrive. */
+    /** Maximum time that a record is buffered, as long as inputs keep arriving. */
     public static final long MOST_MILLIS = 250;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
@@ -35,9 +35,9 @@ public final class Recorder implements AutoCloseable {
     /** A buffer of whole records. */
     private static final class Block {
         ByteBuffer bytes;
-        long firstInput; // number of its first input
+        long firstInput; // index of its first input
         long inputs; // number of inputs in it
-        long missing; // inputs missing before it; it then starts with a gap
+        long missing; // inputs dropped before it; if any, it starts with a gap record
         long bornNanos;
 
         Block() {
@@ -71,11 +71,11 @@ public final class Recorder implements AutoCloseable {
     /**
      * Starts a recording.
      *
-     * @param machine the kind of machine, so that a replay can create it again
-     * @param name of the node; part of the folder's name
+     * @param machine the machine's type, so that a replay can instantiate it
+     * @param name the node's name, used in the directory name
      * @param seed of the machine's random generator
-     * @param machineSettings everything else that is needed to create the machine
-     * @throws UncheckedIOException if the directory is not usable
+     * @param machineSettings the remaining constructor arguments of the machine
+     * @throws UncheckedIOException if the directory is unusable
      * @throws IllegalArgumentException if the settings cannot be encoded
      */
     public static Recorder open(
@@ -114,19 +114,19 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    /** The folder of this recording. */
+    /** Returns the directory of this recording. */
     public Path folder() {
         return ring.folder();
     }
 
-    /** Number of inputs that are missing because the disk was too slow or failed. Callable from any thread. */
+    /** Returns the number of inputs dropped because the disk was too slow or failed. Thread-safe. */
     public long lostInputs() {
         synchronized (lock) {
             return lost;
         }
     }
 
-    /** Bytes of records written so far, including deleted ones. Callable from any thread. */
+    /** Returns the bytes written so far, including deleted segments. Thread-safe. */
     public long writtenBytes() {
         synchronized (lock) {
             return written;
@@ -181,15 +181,14 @@ public final class Recorder implements AutoCloseable {
 
     private void put(ByteBuffer record) {
         if (record.remaining() > block.bytes.remaining()) {
-            // The record is larger than a block, which may already contain a gap. The block grows and is not used
-            // again.
+            // The record is larger than a block. Grow the block, keeping any gap record in it; it will not be reused.
             ByteBuffer larger = ByteBuffer.allocate(block.bytes.position() + record.remaining());
             block.bytes = larger.put(block.bytes.flip());
         }
         block.bytes.put(record);
     }
 
-    /** Queues the present block. If the queue is full, drops its contents and starts the next one with a gap. */
+    /** Queues the current block. If the queue is full, drops the block and starts the next one with a gap record. */
     private void handOver(int mostBlocks) {
         Block done = block;
         if (failure != null || full.size() >= mostBlocks) {
@@ -252,7 +251,7 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    /** Waits until everything recorded so far is written. The machine's thread must not call this. */
+    /** Blocks until everything recorded so far is written. Must not be called on the event loop. */
     public void flush() {
         synchronized (lock) {
             if (!closed && block.inputs > 0) handOver(Integer.MAX_VALUE);
@@ -267,7 +266,7 @@ public final class Recorder implements AutoCloseable {
                 try {
                     lock.wait();
                 } catch (InterruptedException stop) {
-                    interrupted = true; // the disk will finish soon
+                    interrupted = true; // restored below; the write finishes soon
                 }
             }
         }

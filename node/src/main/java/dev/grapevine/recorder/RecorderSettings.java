@@ -12,7 +12,7 @@ import java.nio.file.Path;
  *     can be listed but not replayed
  */
 public record RecorderSettings(Path directory, long ringBytes, boolean redactPayloads) {
-    /** The smallest ring: sixteen segments of 64 KiB. */
+    /** The minimum size limit: sixteen segments of 64 KiB. */
     public static final long LEAST_RING_BYTES = 1 << 20;
 
     private static final long DEFAULT_RING_BYTES = 64 << 20;
@@ -27,7 +27,7 @@ public record RecorderSettings(Path directory, long ringBytes, boolean redactPay
         return new RecorderSettings(directory, DEFAULT_RING_BYTES, false);
     }
 
-    /** The same settings with another size. */
+    /** Returns these settings with another size limit. */
     public RecorderSettings withRingBytes(long bytes) {
         return new RecorderSettings(directory, bytes, redactPayloads);
     }

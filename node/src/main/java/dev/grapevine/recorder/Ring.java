@@ -18,7 +18,9 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The segment files of one recording. If they grow too large, the oldest is deleted. Used by one thread at a time. */
+/**
+ * The segment files of one recording. The oldest segment is deleted when they exceed the size limit. Not thread-safe.
+ */
 final class Ring {
     private static final String SUFFIX = ".gvr";
     private static final int SEGMENTS = 16;
@@ -46,7 +48,9 @@ final class Ring {
         this.file = folder;
     }
 
-    /** Creates a folder for a new recording. Deletes recordings of earlier starts that together exceed the limit. */
+    /**
+     * Creates the directory for a new recording, and deletes older recordings of this node that exceed the size limit.
+     */
     static Ring open(RecorderSettings settings, Entry.Header first) throws IOException {
         String name = fileName(first.name());
         Files.createDirectories(settings.directory(), onlyOurs(settings.directory(), "rwx------"));
@@ -69,7 +73,7 @@ final class Ring {
         return folder;
     }
 
-    /** Appends whole records; {@code firstInput} is the number of the first one's input. */
+    /** Appends complete records; {@code firstInput} is the input index of the first one. */
     void write(ByteBuffer records, long firstInput) throws IOException {
         if (sizeBytes > 0 && sizeBytes + records.remaining() > segmentBytes) roll(firstInput);
         append(records);
@@ -117,7 +121,7 @@ final class Ring {
         while (bytes.hasRemaining()) to.write(bytes);
     }
 
-    // Recorded messages are private.
+    // Recordings contain application data, so only the owner may read them.
     private static FileAttribute<?>[] onlyOurs(Path near, String permissions) {
         return near.getFileSystem().supportedFileAttributeViews().contains("posix")
                 ? new FileAttribute<?>[] {
@@ -135,7 +139,7 @@ final class Ring {
                     earlier.add(each);
             }
         }
-        Collections.sort(earlier); // by the time of their start
+        Collections.sort(earlier); // by start time
         long bytes = 0;
         for (int i = earlier.size() - 1; i >= 0; i--) {
             List<Path> segments = segments(earlier.get(i));
@@ -157,7 +161,7 @@ final class Ring {
         return found;
     }
 
-    /** Replaces characters that are unsafe in file names by {@code %} and four digits. */
+    /** Escapes characters that are unsafe in file names as {@code %} and four hex digits. */
     static String fileName(String name) {
         StringBuilder safe = new StringBuilder();
         for (int i = 0; i < name.length() && safe.length() < 100; i++) {

@@ -2,7 +2,7 @@ package dev.grapevine.runtime;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** The counters of one machine. Only its loop writes them, without locks; any thread may read them. */
+/** The counters of one machine. Single writer (its event loop), lock-free; any thread may read. */
 final class Counters {
     private final AtomicLongArray values = new AtomicLongArray(Counter.values().length);
 
@@ -15,7 +15,7 @@ final class Counters {
         values.setOpaque(index, values.getPlain(index) + more); // with a single writer, no atomic addition is needed
     }
 
-    /** For the few counters that other threads write too. */
+    /** Atomic variant, for the few counters that other threads also write. */
     void addFromAnyThread(Counter counter, long more) {
         values.getAndAdd(counter.ordinal(), more);
     }

@@ -4,8 +4,8 @@ import dev.grapevine.core.Address;
 import java.util.random.RandomGenerator;
 
 /**
- * Decides which datagrams pass, to simulate bad networks in tests and demonstrations. Called on the loop for every
- * datagram, so it must not block.
+ * Drops UDP packets to emulate bad networks in tests and demos. Called on the event loop for every packet, so it must
+ * not block.
  */
 @FunctionalInterface
 public interface DatagramFilter {
@@ -13,18 +13,18 @@ public interface DatagramFilter {
     DatagramFilter NONE = (peer, outgoing) -> true;
 
     /**
-     * Whether a datagram passes.
+     * Returns whether a packet passes.
      *
-     * @param peer the address of its receiver or sender
-     * @param outgoing false if it was received
+     * @param peer its destination or source
+     * @param outgoing false for a received packet
      */
     boolean passes(Address peer, boolean outgoing);
 
     /**
-     * Drops each outgoing datagram with the same probability.
+     * Returns a filter that drops each outgoing packet with this probability.
      *
      * @param probability {@code 0..1}
-     * @param random used only on the loop
+     * @param random used only on the event loop
      */
     static DatagramFilter loss(double probability, RandomGenerator random) {
         if (!(probability >= 0 && probability <= 1)) {

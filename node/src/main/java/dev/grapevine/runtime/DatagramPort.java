@@ -8,10 +8,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import org.jspecify.annotations.Nullable;
 
-/** The UDP socket of one machine. Used only on the loop. */
+/** The UDP socket of one machine. Used only on the event loop. */
 final class DatagramPort implements Ready {
-    // Read in batches, so that one flooded socket does not delay the others; the next pass reads the rest. A batch is
-    // about as many small packets as a socket's buffer holds, so that a seed can keep up with many joins.
+    // Packets read per pass, so that one flooded socket cannot starve the others. It is roughly the number of small
+    // packets that fit in a socket buffer, so that a seed keeps up with a burst of joins.
     private static final int BATCH = 128;
 
     private final Runner runner;
@@ -34,7 +34,7 @@ final class DatagramPort implements Ready {
             try {
                 from = (InetSocketAddress) channel.receive(received.clear());
             } catch (IOException closed) {
-                return; // an earlier datagram closed it, or one that we sent failed
+                return; // closed while handling an earlier packet, or an earlier send failed
             }
             if (from == null) return;
             Address peer = address(from);
@@ -68,7 +68,7 @@ final class DatagramPort implements Ready {
                 return;
             }
         } catch (IOException | IllegalArgumentException failed) {
-            // Port zero, another address family, no route, too large: for the protocol the datagram is lost.
+            // Port zero, wrong address family, no route, or too large. The protocol treats it as packet loss.
             counters.add(Counter.DROPPED_SEND_FAILED, 1);
             return;
         }
@@ -79,13 +79,13 @@ final class DatagramPort implements Ready {
     private boolean passes(Address peer, boolean outgoing) {
         try {
             return filter.passes(peer, outgoing);
-        } catch (Throwable fault) { // application code, on a loop that many nodes may share
+        } catch (Throwable fault) { // must not kill an event loop that other nodes share
             RuntimeLog.LOG.error("{}: the filter of datagrams threw; one is dropped", runner.settings().name, fault);
             return false;
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // a mismatch only creates an equal address again
+    @SuppressWarnings("ReferenceEquality") // a cache miss only allocates an equal address
     private Address address(InetSocketAddress from) {
         Address known = lastAddress;
         if (from == lastFrom && known != null) return known;

@@ -16,31 +16,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one machine and connects it to the application: {@link Host} on sockets, the testkit's driver in a simulation.
- * The node's API is built on this interface and works with both.
+ * Runs one machine and connects it to the application. {@link Host} implements it on sockets, and the testkit in a
+ * simulation. The public API is built on this interface, so it works with both.
  */
 public interface Driver extends AutoCloseable {
-    /** The machine's address. */
+    /** Returns the machine's bind address. */
     Address address();
 
-    /** The driver's clock when the machine's time began, nanoseconds. */
+    /** Returns the driver's clock at the machine's time zero, in nanoseconds. */
     long startNanos();
 
-    /** The driver's clock, nanoseconds. */
+    /** Returns the driver's monotonic clock, in nanoseconds. */
     long nowNanos();
 
-    /** Whether the machine should have run more than this time ago. It has not learned of that pause yet. */
+    /**
+     * Returns whether the machine's next deadline is more than {@code nanos} in the past, which indicates a pause that
+     * it has not been told about yet.
+     */
     default boolean isOverdue(long nanos) {
         return false;
     }
 
-    /** Converts a moment of the machine's time to wall-clock time. */
+    /** Converts a machine timestamp to wall-clock time. */
     Instant instant(long machineNanos);
 
-    /** The present value of a counter. */
+    /** Returns the current value of a counter. */
     long count(Counter counter);
 
-    /** All counters by their names in lower case. */
+    /** Returns all counters by their lowercase names. */
     default Map<String, Long> counters() {
         Map<String, Long> all = new TreeMap<>();
         for (Counter counter : Counter.values()) all.put(counter.name().toLowerCase(Locale.ROOT), count(counter));
@@ -48,60 +51,61 @@ public interface Driver extends AutoCloseable {
     }
 
     /**
-     * Passes a command to the machine.
+     * Submits a command to the machine.
      *
-     * @return the machine's answer; it always completes. It fails with {@link dev.grapevine.core.RefusedException} if
-     *     the machine refuses, with {@link IllegalArgumentException} if an argument exceeds a documented limit, and
-     *     with {@link java.util.concurrent.RejectedExecutionException} if the machine has stopped or too many commands
-     *     wait
+     * @return the machine's result. The future always completes, and never on the event loop. It fails with {@link
+     *     dev.grapevine.core.RefusedException} if the machine rejects the command, with {@link
+     *     IllegalArgumentException} if an argument exceeds a documented limit, and with {@link
+     *     java.util.concurrent.RejectedExecutionException} if the machine has stopped or the command queue is full
      */
     CompletableFuture<Object> command(Command command);
 
-    /** The same, with a conversion of the answer. A thread that waits for this future gets the answer soonest. */
+    /** Like {@link #command(Command)}, and converts the result. */
     default <T> CompletableFuture<T> command(Command command, Function<Object, T> conversion) {
         return command(command).thenApply(conversion);
     }
 
     /**
-     * Passes a command to the machine without an answer.
+     * Submits a command and ignores its result.
      *
-     * @return false if the machine has stopped or too many commands wait
+     * @return false if the machine has stopped or the command queue is full
      */
     default boolean post(Command command) {
         return !command(command).isCompletedExceptionally();
     }
 
     /**
-     * Reads the machine between two inputs, or after the last one if it has stopped.
+     * Runs a read of the machine between two inputs, or after it has stopped, and blocks for the result.
      *
-     * @param question must not change anything
+     * @param question must not modify the machine
      */
     <T> T read(Supplier<T> question);
 
     /**
-     * Waits until a condition holds. The condition is tested after changes of the machine ({@link Tap#afterInput}).
+     * Blocks until a condition holds. It is re-evaluated on the calling thread after each change ({@link
+     * Tap#afterInput}).
      *
-     * @return whether it held in time; false also if the machine stopped before
+     * @return false on timeout, or if the machine stopped first
      */
     boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException;
 
-    /** Converts the result of outside work, such as a write to disk, to a future like those of {@link #command}. */
+    /** Wraps the future of external work, such as a disk write, so that it behaves like those of {@link #command}. */
     <T> CompletableFuture<T> adopt(CompletableFuture<T> outside);
 
     /**
-     * Counts a failure of the machine's disk and informs the listener.
+     * Counts a disk failure and reports it to the listener.
      *
-     * @param failed null if everything is stored again
+     * @param failed null if the disk has recovered
      */
     void disk(@Nullable IOException failed);
 
-    /** Starts to call the listener. Events published before are kept for it. */
+    /** Starts delivering events to the listener, including those buffered so far. */
     void open();
 
-    /** A future like those of {@link #command}, to be completed by the caller. */
+    /** Returns a new incomplete future on this driver's clock. */
     <T> CompletableFuture<T> promise();
 
-    /** Runs the application's long or blocking work, with a separate thread for each task. */
+    /** Returns the executor for application code and blocking work. Each task gets its own thread. */
     Executor work();
 
     /** Runs work that is probably brief, as soon as possible. Call this only on the loop. */
@@ -109,10 +113,10 @@ public interface Driver extends AutoCloseable {
         return work();
     }
 
-    /** Completes once the machine has stopped and its address is free. */
+    /** Returns a future that completes once the machine has stopped and its ports are released. */
     CompletableFuture<Void> closed();
 
-    /** Stops the machine without informing its peers. Returns once its address is free. */
+    /** Stops the machine without notifying peers. Returns once its ports are released. */
     @Override
     void close();
 }

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that runs on a {@link Loop}. Thread-safe. */
+/** The {@link Driver} for a machine on real sockets, run by an {@link Loop}. Thread-safe. */
 public final class Host implements Driver {
     private final Loop loop;
     private final Runner runner;
@@ -43,12 +43,12 @@ public final class Host implements Driver {
         return address;
     }
 
-    /** The name from the settings. */
+    /** Returns the name from the settings. */
     public String name() {
         return settings.name;
     }
 
-    /** The {@link System#nanoTime} at which the machine's time began. */
+    /** Returns the {@link System#nanoTime} of the machine's time zero. */
     @Override
     public long startNanos() {
         return runner.startNanos();
@@ -75,7 +75,7 @@ public final class Host implements Driver {
         CompletableFuture<T> answer = new CompletableFuture<>();
         boolean taken = submit(() -> {
             try {
-                answer.complete(question.get()); // completes on the loop, since only the waiting caller depends on it
+                answer.complete(question.get()); // safe on the event loop: this future has no dependents
             } catch (Throwable fault) {
                 answer.completeExceptionally(fault);
             }
@@ -108,7 +108,6 @@ public final class Host implements Driver {
         return counters.get(counter);
     }
 
-    /** See {@link Driver}. The answer never completes on the loop. */
     @Override
     public CompletableFuture<Object> command(Command command) {
         return command(command, Function.identity());
@@ -186,12 +185,12 @@ public final class Host implements Driver {
 
     @Override
     public CompletableFuture<Void> closed() {
-        return closed; // a copy would stay attached to it until then
+        return closed; // not a copy, since each copy would leak until the driver closes
     }
 
     /**
-     * Stops the machine without informing its peers and closes its sockets. Returns once their ports are free, or at
-     * once on the loop's own thread. The listener still receives all events published before.
+     * Stops the machine without notifying peers and closes its sockets. Blocks until the ports are released, unless
+     * called on the event loop. Events published earlier are still delivered.
      */
     @Override
     public void close() {
@@ -201,7 +200,7 @@ public final class Host implements Driver {
         if (loops != null) loops.release(loop);
     }
 
-    /** Gives the loop back when this host is closed. */
+    /** Makes {@link #close} release the event loop to its pool. */
     void releaseLoopTo(SharedLoops loops) {
         lender.set(loops);
     }

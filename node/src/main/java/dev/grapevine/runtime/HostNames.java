@@ -14,17 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Looks up host names, on threads of its own: a lookup blocks in native code and would block a virtual thread's carrier.
+ * Resolves host names on a small pool of platform threads, since a DNS lookup blocks in native code and would pin a
+ * virtual thread's carrier.
  *
- * <p>The JVM keeps an answer for 30 seconds, and a failure for 10. That is too long for a service whose members start
- * just now. It keeps them by the exact spelling, but name servers ignore upper and lower case (RFC 4343). So each lookup
- * spells the name in another way.
+ * <p>The JVM caches successful lookups for 30 seconds and failures for 10, which is too long while a cluster is
+ * starting. That cache is case-sensitive but DNS is not (RFC 4343), so each lookup varies the case of the name to
+ * bypass it.
  */
 final class HostNames {
     private static final int THREADS = 4;
-    private static final long QUIET_NANOS = 600_000_000_000L; // between two log lines about one host
+    private static final long QUIET_NANOS = 600_000_000_000L; // minimum interval between warnings about one host
 
-    /** What is known of a host name. */
+    /** The lookup and logging state of a host name. */
     private static final class Known {
         int lookups;
         long reportedNanos;
@@ -49,9 +50,9 @@ final class HostNames {
     }
 
     /**
-     * Passes all addresses of a host to {@code answer}, on another thread; none if the host is unknown. While the node's
-     * last question for them waits, a new one is dropped: otherwise they pile up while the name server is down, and
-     * reach it all at once when it is back.
+     * Resolves a host asynchronously and passes its addresses to {@code callback}; the list is empty if the host is
+     * unknown. A request is dropped while an identical one is pending, so that requests do not pile up during a DNS
+     * outage.
      */
     void lookUp(String node, String host, int port, Consumer<List<Address>> answer) {
         List<Object> question = List.of(node, host, port);
@@ -92,12 +93,13 @@ final class HostNames {
                     found.add(Address.of(each.getAddress(), port));
                 return List.copyOf(found);
             } catch (UnknownHostException none) {
-                // Some sources of names, such as a hosts file given to the JVM, do respect upper and lower case.
+                // Some resolvers, such as a hosts file passed to the JVM, are case-sensitive: fall back to the
+                // original.
             }
         return List.of();
     }
 
-    /** The name with some letters in the other case: another choice for each lookup, as far as the letters suffice. */
+    /** Returns the name with its letters' case flipped according to the bits of {@code lookup}. */
     static String spelled(String host, int lookup) {
         StringBuilder spelled = new StringBuilder(host);
         int bits = lookup;

@@ -6,9 +6,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limits within which a loop runs one machine. The defaults suit clusters of up to 10,000 members: their table
- * takes about 1 MiB on a stream, and a join causes 10,000 events at once. Each method changes this object and returns
- * it, so each machine needs a separate one.
+ * Resource limits for one machine on an event loop. The defaults suit clusters of up to 10,000 members, where a full
+ * sync is about 1 MiB and a join emits 10,000 events at once. Mutable: use one instance per machine.
  */
 public final class HostSettings {
     final String name;
@@ -28,17 +27,21 @@ public final class HostSettings {
         this.name = name;
     }
 
-    /** @param name for threads and logs */
+    /**
+     * Returns the default settings.
+     *
+     * @param name used in thread names and logs
+     */
     public static HostSettings named(String name) {
         return new HostSettings(name);
     }
 
-    /** The machine's name. */
+    /** Returns the machine's name. */
     public String name() {
         return name;
     }
 
-    /** Most open streams. A further incoming one is closed at once; a further outgoing one fails as overloaded. */
+    /** Limits open TCP connections. Excess inbound connections are reset; excess outbound ones fail as overloaded. */
     public HostSettings maxStreams(int inbound, int outbound) {
         if (inbound < 0 || outbound < 0) throw new IllegalArgumentException("negative stream limit");
         maxInboundStreams = inbound;
@@ -46,13 +49,13 @@ public final class HostSettings {
         return this;
     }
 
-    /** Most bytes that may wait on one stream for a slow reader. Beyond that the stream is closed as overloaded. */
+    /** Limits the send buffer of one connection. A connection whose peer reads too slowly is closed as overloaded. */
     public HostSettings maxBufferedBytes(int bytes) {
         maxBufferedBytes = positive(bytes);
         return this;
     }
 
-    /** The time without any byte after which a stream is closed as timed out. */
+    /** Sets the idle timeout of a connection. */
     public HostSettings streamIdle(Duration idle) {
         if (idle.isNegative() || idle.isZero()) throw new IllegalArgumentException("streamIdle must be positive");
         streamIdleNanos = idle.toNanos();
@@ -60,8 +63,8 @@ public final class HostSettings {
     }
 
     /**
-     * Most commands that may wait for the machine, and most {@link Event}s that may wait for the listener. Further
-     * commands are refused.
+     * Sets the capacities of the command queue and the {@link Event} queue. Excess commands are rejected, and excess
+     * events dropped.
      */
     public HostSettings maxWaiting(int commands, int events) {
         maxWaitingCommands = positive(commands);
@@ -69,15 +72,13 @@ public final class HostSettings {
         return this;
     }
 
-    /** Decides which datagrams pass. */
+    /** Sets the UDP packet filter. */
     public HostSettings filter(DatagramFilter filter) {
         this.filter = filter;
         return this;
     }
 
-    /**
-     * Runs the listener, one event at a time. By default this is a virtual thread that lives while there are events.
-     */
+    /** Sets the executor for the listener; null for virtual threads. */
     public HostSettings listeners(@Nullable Executor listeners) {
         this.listeners = listeners;
         return this;

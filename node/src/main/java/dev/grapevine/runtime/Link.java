@@ -10,11 +10,11 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** One stream: its socket, the bytes that wait to be written, and the state of both directions. */
+/** One non-blocking TCP connection, with its send buffer and half-close state. */
 final class Link implements Ready {
     private static final int READ_BATCH = 4;
-    // If a socket is closed with unread bytes, the connection is reset, and the peer may lose our last bytes. So after
-    // closing we read and discard what the peer still sends, for a short time.
+    // Closing a socket with unread data sends a TCP reset, which can make the peer lose our last bytes. So after a
+    // close we keep reading and discarding for this long (lingering close).
     private static final long LINGER_NANOS = 1_000_000_000;
 
     private final Streams streams;
@@ -27,11 +27,11 @@ final class Link implements Ready {
     private long waitingBytes;
     private long lastMoveNanos;
     private boolean connecting;
-    private boolean ending; // no more writes after the waiting bytes
-    private boolean ended; // our direction is shut
+    private boolean ending; // the machine requested a half-close
+    private boolean ended; // output is shut down
     private boolean peerEnded;
-    private boolean closing; // the machine has closed it
-    private boolean gone; // the machine knows, or need not know
+    private boolean closing; // the machine requested a close
+    private boolean gone; // the machine gets no more inputs for this connection
     private boolean drainedReported;
 
     Link(Streams streams, long id, SocketChannel channel, boolean connecting) {
@@ -112,7 +112,7 @@ final class Link implements Ready {
         if (channel.isOpen()) flush();
     }
 
-    /** Writes the waiting bytes, then ends or closes the stream if that was requested. */
+    /** Writes the buffered bytes, then performs a requested half-close or close. */
     private void flush() {
         boolean some = !waiting.isEmpty();
         for (ByteBuffer first; (first = waiting.peek()) != null; ) {
@@ -131,7 +131,7 @@ final class Link implements Ready {
         else if (some) reportDrained();
     }
 
-    /** Returns false if the connection broke. */
+    /** Writes as much as the socket accepts. Returns false if the connection failed. */
     private boolean send(ByteBuffer bytes) {
         try {
             int sent = channel.write(bytes);
@@ -168,7 +168,7 @@ final class Link implements Ready {
             streams.runner().give(new Input.StreamBytes(id, received.flip()));
             if (!channel.isOpen() || count < received.capacity()) return;
         }
-        // The key stays ready while there is more, so the next pass continues.
+        // The selector is level-triggered, so the next pass reads the rest.
     }
 
     private void onPeerEnded() {
@@ -200,8 +200,7 @@ final class Link implements Ready {
     }
 
     /**
-     * The machine closed the stream and all bytes are written. Informs the machine now; the socket stays open for a
-     * while if the peer still writes.
+     * Completes a close once the send buffer is empty: notifies the machine, and lingers if the peer is still sending.
      */
     private void leave() {
         gone = true;
@@ -239,7 +238,7 @@ final class Link implements Ready {
         streams.forget(id);
     }
 
-    /** Closes the socket without informing the machine, which has stopped. */
+    /** Closes the socket without notifying the machine, which has stopped. */
     void abandon() {
         gone = true;
         discard();

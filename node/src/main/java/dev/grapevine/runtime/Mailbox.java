@@ -7,21 +7,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries events from the loop to a listener: in order, one at a time, and never on the loop. If the listener is too
- * slow, the newest events are dropped. An event in their place gives their number.
+ * The bounded queue between the event loop and a listener. Events are delivered in order, one at a time, and never on
+ * the event loop. On overflow the newest events are dropped and replaced by a {@link RuntimeEvent.EventsLost}.
  */
 final class Mailbox {
     private final Loop loop;
     private final String name;
     private final Consumer<? super Event> listener;
     private final Executor executor;
-    private final boolean isForeign; // the executor belongs to the application
+    private final boolean isForeign;
     private final int capacity;
     private final Counters counters;
     private final ArrayDeque<Event> waiting = new ArrayDeque<>(); // guarded by this
     private long lost; // guarded by this
     private boolean draining; // guarded by this
-    private boolean refused; // guarded by this; whether the executor refused the last task
+    private boolean refused; // guarded by this; whether the executor rejected the last task
 
     Mailbox(Loop loop, HostSettings settings, Consumer<? super Event> listener, Executor executor, Counters counters) {
         this.loop = loop;
@@ -34,7 +34,7 @@ final class Mailbox {
         this.counters = counters;
     }
 
-    /** Adds an event. Called on the loop; takes very little time. */
+    /** Enqueues an event without blocking. Called on the event loop. */
     void put(Event event) {
         synchronized (this) {
             if (waiting.size() >= capacity) {
@@ -48,11 +48,11 @@ final class Mailbox {
             if (draining) return;
             draining = true;
         }
-        if (isForeign) loop.complete(this::begin); // it may block, or run the listener itself
+        if (isForeign) loop.complete(this::begin); // a user's executor may block, or run the listener inline
         else begin();
     }
 
-    /** Starts to call a listener that was held back. */
+    /** Starts delivery to a listener that was held back. */
     void open() {
         synchronized (this) {
             draining = !waiting.isEmpty();
@@ -64,10 +64,10 @@ final class Mailbox {
     private void begin() {
         try {
             executor.execute(this::drain);
-        } catch (Throwable fault) { // the executor may belong to the application
+        } catch (Throwable fault) { // may be a user's executor
             synchronized (this) {
                 draining = false;
-                if (refused) return; // logged already
+                if (refused) return; // already logged
                 refused = true;
             }
             RuntimeLog.LOG.warn("{}: the executor for listeners refuses work; events wait", name, fault);
@@ -85,7 +85,7 @@ final class Mailbox {
         for (Event event; (event = next()) != null; ) {
             try {
                 listener.accept(event);
-            } catch (Throwable fault) { // the listener must still receive the next event
+            } catch (Throwable fault) { // keep delivering
                 RuntimeLog.LOG.error("{}: a listener threw on {}", name, event, fault);
             }
         }

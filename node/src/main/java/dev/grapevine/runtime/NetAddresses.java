@@ -7,7 +7,9 @@ import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Converts between core's addresses and the JDK's, with a cache. Each loop has one for its own thread. */
+/**
+ * Converts between {@link Address} and the JDK's socket addresses, with a cache. Not thread-safe; one per event loop.
+ */
 final class NetAddresses {
     private static final int MOST_REMEMBERED = 16_384;
 
@@ -16,7 +18,7 @@ final class NetAddresses {
     InetSocketAddress of(Address address) {
         InetSocketAddress found = known.get(address);
         if (found != null) return found;
-        if (known.size() == MOST_REMEMBERED) known.clear(); // hostile packets can name any number of addresses
+        if (known.size() == MOST_REMEMBERED) known.clear(); // bounded, since addresses come from the network
         InetSocketAddress made = socketAddress(address);
         known.put(address, made);
         return made;

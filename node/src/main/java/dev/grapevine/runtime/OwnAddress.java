@@ -15,28 +15,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds an address to announce for a node that listens on all addresses: a private one, like memberlist. The interface
- * of the default route comes first, which avoids container bridges that nobody else can reach; then the largest
- * network.
+ * Chooses the address to advertise for a node bound to the wildcard address. Like memberlist, it picks a private
+ * address. It prefers the interface of the default route, which avoids unreachable container bridges, and then the
+ * largest subnet.
  *
- * @param networkBits length of the network's prefix
+ * @param networkBits the subnet's prefix length
  * @param outward whether the default route uses this interface
  */
 public record OwnAddress(InetAddress ip, int networkBits, boolean outward) {
-    /** Any distant address. Only its route is looked up; nothing is sent. */
+    /** An arbitrary public address, used only for a route lookup; nothing is sent to it. */
     private static final int FAR = 0x08080808;
 
-    /**
-     * Chooses one of this computer's addresses.
-     *
-     * @return with {@code port}; null if none is private
-     */
+    /** Returns the best local address with {@code port}; null if there is no private address. */
     public static @Nullable Address choose(int port) {
         OwnAddress best = best(all());
         return best == null ? null : Address.of(best.ip.getAddress(), port);
     }
 
-    /** All addresses of this computer that others may reach. */
+    /** Returns all non-loopback addresses of this host. */
     public static List<Address> all(int port) {
         return all().stream()
                 .map(each -> Address.of(each.ip.getAddress(), port))
@@ -69,7 +65,7 @@ public record OwnAddress(InetAddress ip, int networkBits, boolean outward) {
 
     private boolean isPrivate() {
         byte[] bytes = ip.getAddress();
-        // 100.64.0.0/10 is shared by a provider's customers.
+        // 100.64.0.0/10 is carrier-grade NAT space (RFC 6598).
         return bytes.length == 4 && (ip.isSiteLocalAddress() || bytes[0] == 100 && (bytes[1] & 0xC0) == 64);
     }
 

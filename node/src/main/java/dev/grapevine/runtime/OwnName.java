@@ -14,11 +14,11 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The name under which others reach a node: of an interface of this computer, or of a host whose address may change. */
+/** An advertised interface name or host name, re-resolved periodically because its address may change. */
 public final class OwnName {
     private static final Duration PERIOD = Duration.ofSeconds(30);
 
-    private final IntFunction<List<Address>> lookups; // by their number
+    private final IntFunction<List<Address>> lookups; // takes the lookup's sequence number
     private Address present;
     private int number;
 
@@ -28,9 +28,9 @@ public final class OwnName {
     }
 
     /**
-     * Finds the address at once.
+     * Resolves the name synchronously.
      *
-     * @throws IllegalArgumentException if the name is unknown
+     * @throws IllegalArgumentException if it is neither an interface nor a known host
      */
     public static OwnName find(String name, int port) {
         Address own = ofInterface(name, port);
@@ -61,19 +61,19 @@ public final class OwnName {
         }
     }
 
-    /** The address that this name had at the last lookup. */
+    /** Returns the most recently resolved address. */
     public Address address() {
         return present;
     }
 
-    /** Looks the name up every half minute until {@code over}, and reports each new address. */
+    /** Re-resolves the name every 30 seconds until {@code stopped}, and reports each change. */
     public void follow(BooleanSupplier over, Consumer<Address> changed) {
         repeat(over, () -> {
             if (lookUp()) changed.accept(present);
         });
     }
 
-    /** Reports all addresses of this computer now and after each change, until {@code over}. */
+    /** Reports this host's addresses now and after each change, until {@code stopped}. */
     public static void followAll(int port, BooleanSupplier over, Consumer<List<Address>> changed) {
         AtomicReference<List<Address>> known = new AtomicReference<>(OwnAddress.all(port));
         changed.accept(known.get());
@@ -101,7 +101,9 @@ public final class OwnName {
         });
     }
 
-    /** Returns whether the address has changed. Name servers rotate their answers, and may be down. */
+    /**
+     * Re-resolves the name and returns whether the address changed. Round-robin DNS and failed lookups are not changes.
+     */
     boolean lookUp() {
         List<Address> found = lookups.apply(++number);
         if (found.isEmpty() || found.contains(present)) return false;

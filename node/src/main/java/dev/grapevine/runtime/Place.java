@@ -8,42 +8,45 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** A reserved place for one machine. It provides what is needed to create the machine, and then runs it. */
+/**
+ * An address reserved for one machine. Provides the clock and randomness needed to create the machine, and then runs
+ * it.
+ */
 public interface Place extends AutoCloseable {
-    /** The address at which the machine will listen. */
+    /** Returns the bound address. */
     Address address();
 
-    /** Whether time, network and listeners are simulated. */
+    /** Returns whether time, network and listeners are simulated. */
     boolean isSimulated();
 
-    /** The wall clock, milliseconds since 1970. */
+    /** Returns the wall clock in epoch milliseconds. */
     long epochMillis();
 
-    /** 64 random bits that nobody can guess; in a simulation, the next ones from its seed. */
+    /** Returns 64 cryptographically random bits; in a simulation they derive from its seed. */
     long entropy();
 
-    /** The seed of the machine's random generator. */
+    /** Returns the seed for the machine's random generator. */
     long randomSeed();
 
-    /** The settings to use here instead of the requested ones. */
+    /** Applies this environment's overrides to the requested settings. */
     NodeSettings adjusted(NodeSettings settings);
 
     /**
-     * An object that all machines here share, for example a pool.
+     * Returns the instance of {@code type} shared by all machines in this environment.
      *
-     * @param maker creates it for the first caller; only machines use the object
+     * @param maker creates it on first use; only machines may use the instance
      */
     <T> T shared(Class<T> type, Supplier<? extends T> maker);
 
     /**
-     * Runs the machine. Its time starts now.
+     * Starts the machine; its time zero is now.
      *
-     * @param listener receives every event that {@code tap} accepts, in order and one at a time, after {@link
+     * @param listener receives every event that {@code observer} accepts, in order and one at a time, after {@link
      *     Driver#open}; may block and may call the driver
      */
     Driver run(Machine machine, HostSettings settings, Consumer<? super Event> listener, Tap tap);
 
-    /** Frees the address, unless a machine runs here. */
+    /** Releases the address, unless a machine was started on it. */
     @Override
     void close() throws IOException;
 }

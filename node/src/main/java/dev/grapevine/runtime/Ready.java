@@ -1,6 +1,6 @@
 package dev.grapevine.runtime;
 
-/** Handles a selection key or a deadline. Called on the loop. */
+/** Handles a selection key or a timer. Called on the event loop. */
 interface Ready {
     /** The channel is ready for the {@link java.nio.channels.SelectionKey} operations in {@code operations}. */
     void ready(int operations);

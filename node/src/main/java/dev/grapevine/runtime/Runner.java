@@ -20,7 +20,8 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one machine on a loop: passes inputs to it, performs its effects, and keeps its deadline. Used only on the loop.
+ * Runs one machine on an event loop: feeds it inputs, performs its effects and schedules its ticks. Used only on the
+ * event loop.
  */
 final class Runner implements Ready {
     private static final long SECOND_NANOS = 1_000_000_000;
@@ -39,11 +40,11 @@ final class Runner implements Ready {
     private final DeadlineHeap.Alarm<Ready> alarm = new DeadlineHeap.Alarm<>(this);
     private final Map<Long, Answer<?>> answers = new HashMap<>();
     private final long startNanos;
-    private long wallNanos; // when the machine last learned the wall clock
-    private long wallMillis; // and what it was then
-    private long reportedNanos; // lost time was reported up to here
-    private long lostNanos; // the loop's lost time at that moment
-    private long faultUntilNanos = Long.MIN_VALUE; // no tick before then, after an error
+    private long wallNanos; // when the wall clock was last reported
+    private long wallMillis; // the value reported then
+    private long reportedNanos; // pauses are reported up to this time
+    private long lostNanos; // the event loop's total pause time already reported
+    private long faultUntilNanos = Long.MIN_VALUE; // backoff after an exception: no tick before this time
     private volatile long dueNanos = Long.MAX_VALUE;
     private long commands;
     private @Nullable Answer<?> unshared; // nobody can depend on this answer yet
@@ -92,7 +93,7 @@ final class Runner implements Ready {
         return startNanos;
     }
 
-    /** The machine's next deadline. Callable from any thread. */
+    /** Returns the machine's next deadline. Thread-safe. */
     long dueNanos() {
         return dueNanos;
     }
@@ -117,12 +118,12 @@ final class Runner implements Ready {
         give(new Input.Tick());
     }
 
-    /** Reports to the machine that it did not run for {@code nanos} before {@code nowNanos}. */
+    /** Reports a pause of {@code nanos} that ended at {@code nowNanos}. */
     private void paused(long nanos, long nowNanos) {
         reportedNanos = nowNanos;
         counters.add(Counter.PAUSES, 1);
         counters.add(Counter.PAUSED_NANOS, nanos);
-        if (wallMillis == 0) readWallClock(nowNanos); // a busy computer may delay the very first tick
+        if (wallMillis == 0) readWallClock(nowNanos); // on a busy host, even the first tick can be late
         handle(new Input.Paused(nanos), nowNanos);
     }
 
@@ -142,7 +143,7 @@ final class Runner implements Ready {
         schedule();
     }
 
-    /** Reports the wall clock to the machine if that is due. */
+    /** Reports the wall clock to the machine every second, and after a jump. */
     private void readWallClock(long now) {
         long epochMillis = loop.epochMillis();
         long jumpedMillis = epochMillis - wallMillis - (now - wallNanos) / 1_000_000;
@@ -153,12 +154,12 @@ final class Runner implements Ready {
         }
     }
 
-    /** Passes an input to the machine after the present effects, but before the loop sleeps. */
+    /** Defers an input until the current effects are performed. */
     void later(Input input) {
         loop.later(() -> give(input));
     }
 
-    /** An event from outside the machine. */
+    /** Publishes an event that does not come from the machine. */
     void publish(Event event) {
         if (tap.wants(event)) mailbox.put(event);
     }
@@ -215,7 +216,7 @@ final class Runner implements Ready {
         RuntimeLog.LOG.error("{}: a bug: the machine threw on {}", settings.name, input, fault);
         mailbox.put(new RuntimeEvent.MachineFault(fault));
         if (input instanceof Input.Commanded(long id, Command command)) complete(answers.remove(id), fault);
-        // The deadline may still be due. Without a pause the loop would spin.
+        // Back off: the deadline may still be due, and the event loop would spin.
         faultUntilNanos = loop.nowNanos() + FAULT_PAUSE_NANOS;
         reportedNanos = Math.max(reportedNanos, faultUntilNanos);
     }
@@ -233,7 +234,7 @@ final class Runner implements Ready {
             case Effect.SendDatagram(Address to, ByteBuffer packet) -> port.send(to, packet);
             case Effect.OpenStream(long stream, Address to, long timeoutNanos) ->
                 streams.open(stream, to, timeoutNanos);
-            // If the stream is missing, it has just broken. The machine learns that with the next input.
+            // A missing connection has just failed; the machine gets that as its next input.
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
                 Link link = streams.find(stream);
                 if (link != null) link.write(bytes);
@@ -255,7 +256,7 @@ final class Runner implements Ready {
         }
     }
 
-    /** Closes the sockets without informing any peer. */
+    /** Closes the sockets without notifying peers, and fails all pending commands. */
     void close() {
         if (!open) return;
         open = false;

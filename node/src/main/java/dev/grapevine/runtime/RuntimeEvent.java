@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Events from the driver itself. A machine's listener receives them in order with the machine's own events. */
 public sealed interface RuntimeEvent extends Event {
     /**
-     * The listener was too slow, and this many events are missing here.
+     * The event queue overflowed, and this many events were dropped at this point.
      *
      * @param count {@code > 0}
      */
@@ -16,15 +16,13 @@ public sealed interface RuntimeEvent extends Event {
     /** The machine threw an exception, which is a bug. The input is dropped and the machine continues. */
     record MachineFault(Throwable cause) implements RuntimeEvent {}
 
-    /**
-     * The disk failed to store something. The node continues and tries again every second; each failure is reported.
-     */
+    /** A disk write failed. The node keeps running and retries every second; each failure is reported. */
     record DiskFailed(IOException cause) implements RuntimeEvent {}
 
-    /** Everything is stored again after {@link DiskFailed}. */
+    /** All pending writes have succeeded after a {@link DiskFailed}. */
     record DiskCaughtUp() implements RuntimeEvent {}
 
-    /** The event for a change of the disk; {@code failed} is null if everything is stored again. */
+    /** Returns the event for a disk failure, or for a recovery if {@code failed} is null. */
     static RuntimeEvent disk(@Nullable IOException failed) {
         return failed == null ? new DiskCaughtUp() : new DiskFailed(failed);
     }

@@ -5,8 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The loops on which the nodes of a process run: one for each node, until every processor has one. More threads would
- * only wake each other. A loop ends with its last node. Thread-safe.
+ * A reference-counted pool of event loops: one per node, up to one per CPU core. A loop stops when its last node does.
+ * Thread-safe.
  */
 final class SharedLoops {
     static final SharedLoops OF_PROCESS = new SharedLoops(Runtime.getRuntime().availableProcessors());
@@ -19,13 +19,13 @@ final class SharedLoops {
         this.most = most;
     }
 
-    /** The loop with the fewest users, or a new one. The caller must {@link #release} it once. */
+    /** Returns the least loaded event loop, or a new one. The caller must {@link #release} it once. */
     synchronized Loop take() throws IOException {
         Loop least = null;
         int fewest = Integer.MAX_VALUE;
         int open = 0;
         for (Map.Entry<Loop, Integer> each : users.entrySet()) {
-            if (!each.getKey().isOpen()) continue; // it broke
+            if (!each.getKey().isOpen()) continue; // it crashed
             open++;
             if (each.getValue() >= fewest) continue;
             least = each.getKey();

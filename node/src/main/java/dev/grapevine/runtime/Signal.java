@@ -6,7 +6,9 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 
-/** Wakes threads that wait for a change of a machine. It costs the loop almost nothing while no thread waits. */
+/**
+ * Wakes threads that wait for a machine's state to change. Takes no lock on the event loop while there are no waiters.
+ */
 final class Signal {
     private final AtomicInteger waiting = new AtomicInteger();
     private final ReentrantLock lock = new ReentrantLock();
@@ -14,14 +16,14 @@ final class Signal {
     private volatile long changes;
     private volatile boolean ended;
 
-    /** The machine has changed. Call this only on its loop. */
+    /** Signals a change. Must be called on the event loop. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
     void change() {
         changes++;
         if (waiting.get() > 0) wake();
     }
 
-    /** The machine will not change any more. */
+    /** Signals that the machine has stopped. */
     void end() {
         ended = true;
         wake();
@@ -36,7 +38,7 @@ final class Signal {
         }
     }
 
-    /** Waits until a condition holds. Returns false after the timeout, or if the machine stopped before. */
+    /** Blocks until a condition holds. Returns false on timeout, or if the machine stopped first. */
     boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
         long leftNanos = timeout.toNanos();
         waiting.incrementAndGet();
@@ -44,7 +46,7 @@ final class Signal {
             while (true) {
                 boolean last = ended;
                 long seen = changes;
-                if (condition.getAsBoolean()) return true; // without the lock, since the condition may need the loop
+                if (condition.getAsBoolean()) return true; // outside the lock, since the condition may call into the event loop
                 if (last || leftNanos <= 0) return false;
                 lock.lock();
                 try {

@@ -3,17 +3,17 @@ package dev.grapevine.runtime;
 import java.lang.reflect.Proxy;
 
 /**
- * Handles signals of the operating system through {@code sun.misc.Signal}: the JDK has no other way to tell SIGINT from
- * SIGTERM. It uses reflection, because the class is no public API and compilers warn about it.
+ * Installs POSIX signal handlers through {@code sun.misc.Signal}, the JDK's only way to distinguish signals. Uses
+ * reflection to avoid the compiler's warning about internal API.
  */
 public final class Signals {
     private Signals() {}
 
     /**
-     * Runs {@code action} on its own thread whenever the signal comes, instead of the JVM's handler.
+     * Replaces the JVM's handler: runs {@code action} on a new thread each time the signal arrives.
      *
-     * @param name without the leading SIG, for example {@code INT}
-     * @return false if that is impossible here, and the signal keeps its old effect
+     * @param name without the SIG prefix, for example {@code INT}
+     * @return false if the signal cannot be handled on this platform
      */
     public static boolean on(String name, Runnable action) {
         try {

@@ -9,7 +9,7 @@ import java.security.SecureRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Bound sockets of this computer, and the loop that will use them. */
+/** Bound sockets and the event loop that will serve them. */
 public final class SocketPlace implements Place, AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final SocketWorld world;
@@ -25,9 +25,9 @@ public final class SocketPlace implements Place, AutoCloseable {
     }
 
     /**
-     * Binds datagrams and streams to the same port.
+     * Binds UDP and TCP to the same port.
      *
-     * @throws IOException if this computer does not have the address or the port is taken; the message names it
+     * @throws IOException if the address is not local or the port is in use
      */
     static SocketPlace bind(SocketWorld world, Address at) throws IOException {
         Sockets sockets = Sockets.bind(at);

@@ -7,13 +7,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of this computer, with settings for tests, demonstrations and benchmarks. Each {@code with} method
- * returns another world.
+ * The real network, with hooks for tests, demos and benchmarks. Immutable.
  *
- * @param loop runs the nodes and is closed by the caller; null for those of this process, one per processor
- * @param filter decides which datagrams pass
- * @param randomSeed for the nodes' random generators; null for one from the system
- * @param settings changes a node's settings before the node is created
+ * @param loop runs the nodes and is closed by the caller; null for the process-wide pool
+ * @param filter drops UDP packets
+ * @param randomSeed for the nodes' random generators; null for a secure random seed
+ * @param settings overrides a node's settings before it is created
  */
 public record SocketWorld(
         @Nullable Loop loop,
@@ -23,22 +22,22 @@ public record SocketWorld(
     static final ThreadLocal<World> HERE =
             ThreadLocal.withInitial(() -> new SocketWorld(null, DatagramFilter.NONE, null, UnaryOperator.identity()));
 
-    /** A world in which nodes share a loop. */
+    /** Returns an environment whose nodes all run on this event loop. */
     public static SocketWorld on(Loop loop) {
         return new SocketWorld(loop, DatagramFilter.NONE, null, UnaryOperator.identity());
     }
 
-    /** The same world with a lossy network. */
+    /** Returns a copy with a packet filter. */
     public SocketWorld withFilter(DatagramFilter filter) {
         return new SocketWorld(loop, filter, randomSeed, settings);
     }
 
-    /** The same world with repeatable random numbers. */
+    /** Returns a copy with a fixed random seed. */
     public SocketWorld withRandomSeed(long seed) {
         return new SocketWorld(loop, filter, seed, settings);
     }
 
-    /** The same world with settings that the builder does not offer. */
+    /** Returns a copy that overrides settings which the builder does not expose. */
     public SocketWorld withSettings(UnaryOperator<NodeSettings> settings) {
         return new SocketWorld(loop, filter, randomSeed, settings);
     }

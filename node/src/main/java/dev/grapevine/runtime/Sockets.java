@@ -10,14 +10,14 @@ import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 
 /**
- * The bound sockets of one machine. They are bound before the machine exists, since a machine often needs its own
- * address. A running {@link Host} owns them; before that, {@link #close} frees them.
+ * The UDP socket and TCP listener of one machine. They are bound before the machine is created, since it needs its own
+ * address. Ownership passes to the {@link Host}; until then, {@link #close} releases them.
  */
 public final class Sockets implements AutoCloseable {
-    // The datagram socket's random port may be taken for streams. That is rare, so try another port.
+    // An ephemeral UDP port may be in use for TCP, in which case the bind is retried with another one.
     private static final int ATTEMPTS = 64;
     private static final int BACKLOG = 1_024;
-    private static final int BUFFER_BYTES = 1 << 20; // the operating system may give less
+    private static final int BUFFER_BYTES = 1 << 20; // the kernel may cap it
 
     private final DatagramChannel datagrams;
     private final ServerSocketChannel listener;
@@ -30,10 +30,10 @@ public final class Sockets implements AutoCloseable {
     }
 
     /**
-     * Binds datagrams and streams to the same port.
+     * Binds UDP and TCP to the same port.
      *
      * @param at port {@code 0} picks one that is free for both
-     * @throws IOException if this computer does not have the address or the port is taken; the message names it
+     * @throws IOException if the address is not local or the port is in use
      */
     public static Sockets bind(Address at) throws IOException {
         for (int attempt = 1; ; attempt++) {
@@ -48,7 +48,7 @@ public final class Sockets implements AutoCloseable {
         }
     }
 
-    /** The bound address with the actual port. */
+    /** Returns the bound address, with the actual port. */
     public Address address() {
         return address;
     }

@@ -18,7 +18,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The TCP listener and all streams of one machine. Used only on the loop. */
+/** The TCP listener and connections of one machine. Used only on the event loop. */
 final class Streams implements Ready {
     private static final int ACCEPT_BATCH = 64;
     private static final long ACCEPT_PAUSE_NANOS = 100_000_000;
@@ -57,8 +57,7 @@ final class Streams implements Ready {
             try {
                 channel = listener.accept();
             } catch (IOException exhausted) {
-                // No file descriptors are left. The key would stay ready and the loop would spin, so ignore it for a
-                // while.
+                // Out of file descriptors. Back off, since the key stays ready and the event loop would spin.
                 if (key != null && key.isValid()) key.interestOps(0);
                 runner.loop().deadlines().set(alarm, runner.loop().nowNanos() + ACCEPT_PAUSE_NANOS);
                 runner.counters().add(Counter.STREAMS_TURNED_AWAY, 1);
@@ -126,9 +125,7 @@ final class Streams implements Ready {
         runner.later(new Input.StreamClosed(id, reason));
     }
 
-    /**
-     * Finds the reason for a failed connection. The JDK gives no codes, only exception types and the system's messages.
-     */
+    /** Classifies a connect failure. The JDK exposes no errno, only exception types and messages. */
     static CloseReason reason(Exception failed) {
         if (failed instanceof NoRouteToHostException) return CloseReason.UNREACHABLE;
         String message = String.valueOf(failed.getMessage());
@@ -140,10 +137,10 @@ final class Streams implements Ready {
 
     private static void prepare(SocketChannel channel) throws IOException {
         channel.configureBlocking(false);
-        channel.setOption(StandardSocketOptions.TCP_NODELAY, true); // messages are small, and peers wait for answers
+        channel.setOption(StandardSocketOptions.TCP_NODELAY, true); // messages are small and latency-sensitive
     }
 
-    /** A link's socket is closed for good. */
+    /** Removes a connection whose socket is closed. */
     void forget(long id) {
         if (links.remove(id) == null) return;
         if (id < 0) inbound--;
@@ -160,7 +157,7 @@ final class Streams implements Ready {
         try {
             channel.close();
         } catch (IOException alreadyBroken) {
-            // Nothing is lost: the stream was abandoned.
+            // The connection is being discarded anyway.
         }
     }
 }

@@ -2,20 +2,20 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.core.Event;
 
-/** Observes a running machine on its loop. It must return at once and must not call the runtime. */
+/** Observes a running machine on its event loop. Implementations must not block or call the driver. */
 public interface Tap {
-    /** Wants every event and does nothing. */
+    /** Accepts every event and reports no changes. */
     Tap NONE = new Tap() {};
 
-    /** Whether the listener should receive an event. An unwanted event costs nothing further. */
+    /** Returns whether the event should be queued for the listener. */
     default boolean wants(Event event) {
         return true;
     }
 
     /**
-     * The machine has handled an input and its effects are performed. The machine may be read now.
+     * Called after an input and its effects; the machine may be read here.
      *
-     * @return whether something changed that the application may wait for
+     * @return whether something changed that the application may be waiting for
      */
     default boolean afterInput() {
         return false;

@@ -14,30 +14,30 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 
 /**
- * Puts TLS around the streams of a machine, which knows nothing of it. Both sides must show a certificate, as the
- * servers of Redis and Cassandra clusters demand of each other.
+ * Wraps a machine's TCP streams in mutual TLS, transparently to the machine. Redis and Cassandra clusters require
+ * client certificates between their nodes.
  */
 public final class TlsMachine implements Machine {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final Machine inner;
     private final SSLContext context;
-    private final Effects wanted = new Effects(); // by the inner machine
-    private final Map<Long, Stream> streams = new HashMap<>(); // only looked up
+    private final Effects wanted = new Effects(); // effects of the inner machine
+    private final Map<Long, Stream> streams = new HashMap<>(); // never iterated
 
     public TlsMachine(Machine inner, SSLContext context) {
         this.inner = inner;
         this.context = context;
     }
 
-    /** One side has ended a connection because of the other's certificate or bytes. */
+    /** A TLS handshake or record was rejected, by either side. */
     public record Refused(String reason) implements Event {}
 
-    /** One stream's encryption. */
+    /** The TLS state of one stream. */
     private static final class Stream {
         final SSLEngine engine;
-        ByteBuffer received; // encrypted bytes without an end yet; ready to be written to
-        boolean isAnnounced; // the machine knows that it may write
+        ByteBuffer received; // an incomplete TLS record, in write mode
+        boolean isAnnounced; // the inner machine was told that the stream is connected
 
         Stream(SSLEngine engine) {
             this.engine = engine;
@@ -80,7 +80,7 @@ public final class TlsMachine implements Machine {
         receive(id, stream, NOTHING, nowNanos, effects);
     }
 
-    /** Gives an input to the machine, and encrypts what it writes. */
+    /** Passes an input to the inner machine and encrypts what it writes. */
     private void give(Input input, long nowNanos, Effects effects) {
         inner.handle(input, nowNanos, wanted);
         for (Effect each : wanted.list()) {
@@ -113,7 +113,7 @@ public final class TlsMachine implements Machine {
         }
     }
 
-    /** Reads and answers until more bytes have to arrive. */
+    /** Drives the handshake and decrypts records until more input is needed. */
     private void proceed(long id, Stream stream, long nowNanos, Effects effects) throws SSLException {
         SSLEngine engine = stream.engine;
         if (engine.getHandshakeStatus() == SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING && !stream.isAnnounced)
@@ -142,7 +142,7 @@ public final class TlsMachine implements Machine {
         if (packet.position() > 0) effects.add(new Effect.WriteStream(id, packet.flip()));
     }
 
-    /** Returns false if the next record has not arrived as a whole. */
+    /** Decrypts one record. Returns false if it is incomplete. */
     private boolean unwrap(long id, Stream stream, long nowNanos, Effects effects) throws SSLException {
         ByteBuffer plain = ByteBuffer.allocate(stream.engine.getSession().getApplicationBufferSize());
         SSLEngineResult result;

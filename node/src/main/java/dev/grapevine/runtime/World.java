@@ -4,19 +4,19 @@ import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** The environment in which nodes run: by default the sockets of this computer, or a simulation. */
+/** Where nodes run: on real sockets by default, or in a simulation. */
 @FunctionalInterface
 public interface World {
     /**
-     * Reserves a place for one machine.
+     * Reserves an address for one machine.
      *
      * @param name of the machine
-     * @param bind the address that the application requests
-     * @throws IOException if this is impossible; the message names the address
+     * @param bind the requested address
+     * @throws IOException if the address cannot be bound
      */
     Place place(String name, Address bind) throws IOException;
 
-    /** Runs a task; nodes that it starts run in this world. */
+    /** Runs a task; nodes that it starts on this thread run in this environment. */
     default <T> T start(Supplier<T> task) {
         World before = SocketWorld.HERE.get();
         SocketWorld.HERE.set(this);
@@ -27,7 +27,7 @@ public interface World {
         }
     }
 
-    /** The world for nodes that the present thread starts. */
+    /** Returns the environment for nodes started on the current thread. */
     static World current() {
         return SocketWorld.HERE.get();
     }

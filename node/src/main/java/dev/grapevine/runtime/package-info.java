@@ -1,6 +1,4 @@
-/**
- * Runs any {@link dev.grapevine.core.Machine} on real sockets: many machines on one platform thread with one selector.
- */
+/** The NIO runtime: runs any {@link dev.grapevine.core.Machine} on real sockets, many machines per event loop. */
 @NullMarked
 package dev.grapevine.runtime;
 

@@ -17,14 +17,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A locked directory of the file system. The files are in a folder inside. */
+/** A {@link Disk} backed by a locked directory. The files are in its subdirectory {@code entries}. */
 final class DirectoryDisk implements Disk {
-    private static final boolean FORCES_DIRECTORIES = File.separatorChar == '/'; // Windows cannot, and need not
+    private static final boolean FORCES_DIRECTORIES = File.separatorChar == '/'; // Windows cannot fsync a directory
 
     private final Path directory;
     private final Path files;
     private DirectoryLock lock;
-    private @Nullable Path written; // the file that the store relies on
+    private @Nullable Path written; // the current log file, to detect its removal
     private @Nullable Object writtenIdentity;
 
     DirectoryDisk(Path directory) throws IOException {
@@ -39,7 +39,7 @@ final class DirectoryDisk implements Disk {
         }
     }
 
-    /** What an application stores is not for other users of this computer. */
+    /** Creates a directory that only the owner can access, since it holds application data. */
     private static void createPrivate(Path folder) throws IOException {
         if (Files.isDirectory(folder)) return;
         Files.createDirectories(folder);
@@ -47,7 +47,7 @@ final class DirectoryDisk implements Disk {
         if (rights != null) rights.setPermissions(PosixFilePermissions.fromString("rwx------"));
     }
 
-    /** Unlike a channel, this file stays open if a thread that uses it is interrupted. */
+    /** Uses RandomAccessFile because a FileChannel is closed when a thread that uses it is interrupted. */
     private record OpenFile(RandomAccessFile file) implements Output {
         @Override
         public void write(ByteBuffer bytes) throws IOException {

@@ -21,24 +21,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reserves a directory for one owner at a time.
+ * An exclusive lock on a data directory.
  *
- * <p>A file lock is not enough. By POSIX, a process loses all its locks on a file when it closes any descriptor of that
- * file, and a backup that reads the directory does exactly that. So a set contains the owners in this process, and the
- * file names the process that owns it. The owner checks the file while it writes. The file also names itself, since a
- * copy of the directory belongs to nobody.
+ * <p>A file lock alone is not enough: under POSIX, a process loses its locks on a file when it closes any descriptor of
+ * that file, as an in-process backup would. So locks within this JVM are tracked in a set, and the lock file holds the
+ * owner's PID, which the owner verifies while writing. The lock file also holds its own file key, so that a copy of the
+ * directory is not considered locked.
  */
 final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNED = ConcurrentHashMap.newKeySet(); // by this process
     private static final String SELF = describe(ProcessHandle.current());
     private static final int MOST_BYTES = 1024;
-    static final long LOCKED_AT = 1L << 40; // beyond the bytes that anybody reads
+    static final long LOCKED_AT = 1L << 40; // far beyond the contents, so that the lock never blocks a reader
 
     private final Path file;
     private final Object directoryIdentity;
     private final Object fileIdentity;
     private final boolean wasThere;
-    private final RandomAccessFile open; // unlike a channel, it stays open if a thread that uses it is interrupted
+    private final RandomAccessFile open; // unlike a FileChannel, not closed by an interrupt
 
     private DirectoryLock(
             Path file, Object directoryIdentity, Object fileIdentity, boolean wasThere, RandomAccessFile open) {
@@ -50,10 +50,10 @@ final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Takes a directory.
+     * Locks a directory.
      *
      * @param directory created if missing
-     * @throws IOException if it is not usable, or another node uses it
+     * @throws IOException if it is unusable or locked by another node
      */
     static DirectoryLock take(Path directory) throws IOException {
         try {
@@ -65,7 +65,7 @@ final class DirectoryLock implements AutoCloseable {
                 Path file = directory.resolve("lock");
                 boolean wasThere = Files.exists(file);
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)
-                        .close(); // its exceptions say what is wrong
+                        .close(); // NIO has more specific exceptions than RandomAccessFile
                 open = new RandomAccessFile(file.toFile(), "rw");
                 FileLock lock = open.getChannel().tryLock(LOCKED_AT, 1, false);
                 Object fileIdentity = identity(file);
@@ -77,11 +77,11 @@ final class DirectoryLock implements AutoCloseable {
             } catch (IOException | RuntimeException | Error failed) {
                 if (open != null) open.close();
                 OWNED.remove(identity);
-                // Another class loader of this process has the library, too.
+                // Locked by a copy of this library in another class loader.
                 if (failed instanceof OverlappingFileLockException) throw inUse(directory, "of this process");
                 throw failed;
             }
-        } catch (FileSystemException failed) { // its message is often only the file's name
+        } catch (FileSystemException failed) { // its message is often just the file name
             throw new IOException(directory + " cannot be a node's directory: " + reason(failed), failed);
         }
     }
@@ -123,12 +123,12 @@ final class DirectoryLock implements AutoCloseable {
         return new String(bytes, 0, Math.max(0, length), StandardCharsets.UTF_8);
     }
 
-    /** The process that the file names, if it is another one and still runs. */
+    /** Describes the process named in the lock file; null if that is this process or is no longer running. */
     private static @Nullable String owner(RandomAccessFile open, Object fileIdentity) throws IOException {
         String named = named(open);
         String pid = named.split(" ", 2)[0];
         if (!pid.matches("[0-9]{1,18}") || named.equals(text(SELF, fileIdentity))) return null;
-        // A process that has ended but was not waited for has no command any more.
+        // A zombie process has no command.
         return ProcessHandle.of(Long.parseLong(pid))
                 .filter(process -> process.info().command().isPresent()
                         && text(describe(process), fileIdentity).equals(named))
@@ -136,16 +136,16 @@ final class DirectoryLock implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Whether the directory was used before. */
+    /** Returns whether the lock file existed already. */
     boolean wasThere() {
         return wasThere;
     }
 
     /**
-     * Checks that this owner still has the directory.
+     * Verifies that this lock is still held.
      *
-     * @return false if the directory was removed
-     * @throws IOException if another process has taken it
+     * @return false if the directory was deleted
+     * @throws IOException if another process has taken the lock
      */
     boolean confirm() throws IOException {
         try {
@@ -161,7 +161,7 @@ final class DirectoryLock implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (open) {
-            open.setLength(0); // this process continues without the directory
+            open.setLength(0); // clears the PID, since this process may keep running
         } finally {
             OWNED.remove(directoryIdentity);
         }

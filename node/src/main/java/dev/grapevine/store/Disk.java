@@ -5,19 +5,17 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The operations of a store on the files of one directory. Tests have an implementation that tears, loses and fails.
- */
+/** The file operations that the store needs. Tests implement it to inject torn writes, lost writes and I/O errors. */
 interface Disk extends AutoCloseable {
     /** A file open for writing. */
     interface Output extends AutoCloseable {
         /** Appends {@code bytes}. If it throws, it may have appended any part of them. */
         void write(ByteBuffer bytes) throws IOException;
 
-        /** Removes everything after the first {@code length} bytes. */
+        /** Truncates the file to {@code length} bytes. */
         void truncate(long length) throws IOException;
 
-        /** Everything written before survives a power failure once this returns. */
+        /** Fsyncs the file. */
         void force() throws IOException;
 
         @Override
@@ -25,30 +23,30 @@ interface Disk extends AutoCloseable {
     }
 
     /**
-     * Checks before a write that this process still owns the directory and that its file is still there.
+     * Verifies that this process still holds the directory lock and that the log file still exists.
      *
-     * @return false if one of them was removed; the directory then exists
-     * @throws IOException if another process has taken it, or it cannot be created again
+     * @return false if either was deleted; the directory is then recreated
+     * @throws IOException if another process holds the lock, or the directory cannot be recreated
      */
     boolean check() throws IOException;
 
-    /** Whether an earlier run has used this directory. */
+    /** Returns whether a previous process used this directory. */
     boolean wasUsed();
 
-    /** The bytes of a file; null if it does not exist. */
+    /** Opens a file for reading; returns null if it does not exist. */
     @Nullable
     ReadableByteChannel read(String name) throws IOException;
 
-    /** Creates a file and replaces an existing one. */
+    /** Creates a file, replacing any existing one. */
     Output create(String name) throws IOException;
 
-    /** Continues a file after its first {@code length} bytes. */
+    /** Truncates a file to {@code length} bytes and opens it for appending. */
     Output append(String name, long length) throws IOException;
 
-    /** Renames a file and replaces an existing one, in one step that survives a power failure. */
+    /** Renames a file atomically and durably, replacing any existing one. */
     void rename(String from, String to) throws IOException;
 
-    /** Creates a second name for a file's present contents. */
+    /** Preserves a file's current contents under another name. */
     void keep(String name, String as) throws IOException;
 
     /** Deletes a file if it exists. */

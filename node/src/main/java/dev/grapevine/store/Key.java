@@ -2,7 +2,7 @@ package dev.grapevine.store;
 
 import java.util.Arrays;
 
-/** Bytes as a key of a map. Do not change them. */
+/** A byte array with value semantics, for use as a map key. The array must not be modified. */
 public record Key(byte[] bytes) {
     @Override
     public boolean equals(Object other) {

@@ -11,7 +11,7 @@ final class LogFile implements AutoCloseable {
 
     private final Disk.Output out;
     private final Records records;
-    private long size; // up to the end of the last whole batch
+    private long size; // up to the end of the last complete batch
     private boolean isForced;
     private boolean isBroken;
     private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
@@ -28,7 +28,7 @@ final class LogFile implements AutoCloseable {
         return file;
     }
 
-    /** Continues a file after its first {@code length} bytes. */
+    /** Truncates a file to {@code length} bytes and opens it for appending. */
     static LogFile append(Disk disk, String name, long id, long length) throws IOException {
         return new LogFile(disk.append(name, length), id, length);
     }
@@ -41,15 +41,15 @@ final class LogFile implements AutoCloseable {
         return size;
     }
 
-    /** Whether the file can no longer be written. */
+    /** Returns whether the file is unusable after an I/O error. */
     boolean isBroken() {
         return isBroken;
     }
 
     /**
-     * Appends changes, null for a removal. A reader later accepts all or none of them.
+     * Appends a batch of changes atomically; a null value is a delete.
      *
-     * @throws IOException if they are not written; the file is then as it was before, or broken
+     * @throws IOException if the write fails; the file is then rolled back, or marked as broken
      */
     void append(Map<Key, byte @Nullable []> changes) throws IOException {
         if (changes.isEmpty()) return;
@@ -75,21 +75,21 @@ final class LogFile implements AutoCloseable {
         }
     }
 
-    /** Marks the end of the file's initial contents, and forces them to disk. */
+    /** Marks the end of the initial snapshot and fsyncs the file. */
     void end() throws IOException {
-        isForced = true; // nobody reads the file before it is forced
+        isForced = true; // the file is only renamed into place after the fsync
         size += write(Records.END, Records.fileHead(id()), null);
         flush();
         force();
     }
 
-    /** Everything appended before survives a power failure once this returns. */
+    /** Fsyncs the file. */
     void force() throws IOException {
         try {
             out.force();
             isForced = true;
         } catch (IOException failed) {
-            isBroken = true; // the system may have dropped unwritten data: only a new file is safe
+            isBroken = true; // a failed fsync may drop dirty pages, so only a new file is safe
             throw failed;
         }
     }
@@ -111,7 +111,10 @@ final class LogFile implements AutoCloseable {
         buffer.clear();
     }
 
-    /** If everything was forced, leaves a mark of that, so that a reader can recognise later damage. */
+    /**
+     * Closes the file. If everything is fsynced, first writes a marker that lets recovery tell later corruption from a
+     * torn write.
+     */
     @Override
     public void close() throws IOException {
         try {

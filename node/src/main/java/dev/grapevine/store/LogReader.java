@@ -8,33 +8,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file of {@link Records}. It cuts off what a crash leaves at the end: an incomplete batch, and everything
- * after unreadable bytes that may never have reached the disk. If the unreadable bytes had reached the disk and were
- * damaged later, it reads on after them.
+ * Recovers a file of {@link Records}. A torn tail is discarded: an incomplete batch, and everything after unreadable
+ * bytes that may never have been fsynced. Unreadable bytes that are known to have been fsynced are corruption; they are
+ * skipped and reading continues.
  */
 final class LogReader {
     private final ReadableByteChannel file;
-    private ByteBuffer window = ByteBuffer.allocate(1 << 16).flip(); // begins at the next byte
-    private long offset; // of that byte in the file
+    private ByteBuffer window = ByteBuffer.allocate(1 << 16).flip(); // positioned at the next byte
+    private long offset; // file offset of that byte
     private final List<Change> batch = new ArrayList<>();
-    private final List<Change> doubtful = new ArrayList<>(); // found after unreadable bytes
+    private final List<Change> doubtful = new ArrayList<>(); // found after unreadable bytes; valid only if those turn out to be corruption
     private long good; // see Extent
     private long start;
     private long damaged;
-    private long unsound; // unreadable bytes that may never have reached the disk
+    private long unsound; // unreadable bytes not known to have been fsynced
 
-    /** Receives the changes in a file in order; null for a removal. */
+    /** Receives the file's changes in order; a null value is a delete. */
     interface Sink {
         void change(byte[] key, byte @Nullable [] value);
     }
 
     /**
-     * The parts of a file.
+     * What recovery found in a file.
      *
-     * @param goodBytes up to the end of the last valid batch
-     * @param startBytes of the file's initial contents
-     * @param tornBytes after the last valid batch
-     * @param damagedBytes in the middle
+     * @param goodBytes offset of the end of the last valid batch
+     * @param startBytes size of the initial snapshot
+     * @param tornBytes discarded after the last valid batch
+     * @param damagedBytes corrupt bytes before it
      */
     record Extent(long goodBytes, long startBytes, long tornBytes, long damagedBytes) {}
 
@@ -45,12 +45,12 @@ final class LogReader {
     }
 
     /**
-     * The id of a file. If the file's head is damaged, the id comes from a later copy of the head.
+     * Returns a file's id from its header or, if that is corrupt, from a later copy of the header.
      *
-     * @param from where to look for a head
+     * @param from the offset at which to start searching
      * @param except an id to skip
-     * @return null if there is none
-     * @throws IOException if the file has another version
+     * @return null if there is no header
+     * @throws IOException if the file has an unsupported format version
      */
     static @Nullable Long id(ReadableByteChannel file, long from, @Nullable Long except) throws IOException {
         LogReader in = new LogReader(file);
@@ -75,11 +75,9 @@ final class LogReader {
         in.skip(Records.FILE_HEAD_BYTES);
         in.good = in.offset;
         Records records = new Records(id);
-        // The JVM compiles a method after a few hundred calls, and a loop only after 60,000 rounds.
         while (in.has(1)) in.next(records, sink);
         if (in.start > 0) return new Extent(in.good, in.start, in.offset - in.good, in.damaged);
-        // A file gets its name only after its initial contents are complete. Their end mark is missing, so the rest is
-        // damaged.
+        // A file is renamed into place only after its snapshot is complete, so a missing end marker means corruption.
         deliver(in.doubtful, sink);
         deliver(in.batch, sink);
         return new Extent(in.good, in.start, 0, Math.max(1, in.damaged + in.offset - in.good));
@@ -91,7 +89,7 @@ final class LogReader {
         if (size == 0) {
             if (unsound == 0) doubtful.addAll(batch); // the rest of this batch is missing
             batch.clear();
-            int skipped = isZero() ? 5 : 1; // no record begins with four zeros
+            int skipped = isZero() ? 5 : 1; // no record starts with four zero bytes
             skip(skipped);
             unsound += skipped;
             return;
@@ -104,7 +102,7 @@ final class LogReader {
         }
         Change change = change(size);
         if ((kind & 15) != Records.END) batch.add(change);
-        else if (start == 0) start = offset; // later marks say that a process ended well
+        else if (start == 0) start = offset; // later markers indicate a clean shutdown
         if ((kind & Records.MORE) != 0) return;
         if (unsound > 0) {
             doubtful.addAll(batch);
@@ -120,7 +118,7 @@ final class LogReader {
         changes.clear();
     }
 
-    /** Size of the record that begins here; 0 if there is none. */
+    /** Returns the size of the valid record at the current position; 0 if there is none. */
     private int record(Records records) throws IOException {
         if (!has(Records.HEAD_BYTES)) return 0;
         int length = window.getInt(window.position());
@@ -146,7 +144,7 @@ final class LogReader {
         return new Change(key, value);
     }
 
-    /** Whether the next eight bytes are zero. */
+    /** Returns whether the next eight bytes are zero. */
     private boolean isZero() {
         return window.remaining() >= 8 && window.getLong(window.position()) == 0;
     }
@@ -157,8 +155,8 @@ final class LogReader {
     }
 
     /**
-     * Whether this many bytes follow. If so, they are in the window. The window grows only with real bytes, whatever a
-     * length claims.
+     * Buffers the next {@code bytes} bytes; returns false at end of file. The buffer grows only with data actually
+     * read, never from a length field.
      */
     private boolean has(int bytes) throws IOException {
         while (window.remaining() < bytes) {

@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a map in one file that contains every change. Once the file is much larger than the map, the map is written to
- * a new file, piece by piece. The new file takes the old one's name after all of it has been forced to disk. So at every
- * moment, the file is complete for a reader or a backup.
+ * Stores a map as a single append-only log file. When the file has grown to about twice its initial snapshot, it is
+ * compacted: the map is written incrementally to a new file, which is fsynced and then atomically renamed. A reader or
+ * backup therefore always sees a complete file.
  *
- * <p>Not thread-safe: {@link DurableLog} provides the thread.
+ * <p>Not thread-safe: {@link DurableLog} calls it from its writer thread.
  */
 final class MapLog implements AutoCloseable {
     static final String LOG = "log";
@@ -25,35 +25,35 @@ final class MapLog implements AutoCloseable {
     private static final Logger LOGGER = LoggerFactory.getLogger(MapLog.class);
 
     /**
-     * The map on its way to a new file.
+     * A compaction in progress.
      *
-     * @param since later changes
+     * @param since changes appended after the snapshot was taken
      */
     private record Copy(LogFile to, Iterator<Stored> rest, Map<Key, byte @Nullable []> since) {}
 
     private final Disk disk;
     private final long pieceBytes;
-    private @Nullable LogFile log; // null after a failure, until a copy is finished
+    private @Nullable LogFile log; // null after a failure, until a compaction has replaced it
     private @Nullable Copy copy;
     private long lastId;
     private long copyAtBytes;
 
-    /** @param pieceBytes of changes before the map is copied, and in each piece of a copy */
+    /** @param pieceBytes minimum growth before a compaction, and the size of each compaction step */
     MapLog(Disk disk, long pieceBytes) {
         this.disk = disk;
         this.pieceBytes = pieceBytes;
     }
 
     /**
-     * Reads the stored map into {@code state}.
+     * Recovers the stored map into {@code state}.
      *
-     * @throws IOException if it cannot be read, or another version of this library wrote it
+     * @throws IOException if the log is unreadable or has an unsupported format version
      */
     Recovery open(Map<Key, byte[]> state) throws IOException {
         Long id = id(0, null);
         if (id == null && !isThere()) return new Recovery(0, 0, disk.wasUsed());
         LogReader.Extent found = read(id, state);
-        // The first page may belong to an older file. Then the seemingly torn end contains another head.
+        // The first page may be stale data of an older file. The apparently torn tail then contains the real header.
         Long other = found.tornBytes() == 0 ? null : id(found.goodBytes(), id);
         if (other != null) {
             Map<Key, byte[]> more = new LinkedHashMap<>();
@@ -67,9 +67,9 @@ final class MapLog implements AutoCloseable {
         }
         if (id != null) lastId = id;
         long damaged = id == null ? Math.max(1, found.tornBytes()) : found.damagedBytes();
-        if (damaged > 0) disk.keep(LOG, DAMAGED); // a new file will replace it
+        if (damaged > 0) disk.keep(LOG, DAMAGED); // a compaction will replace it
         else if (id != null) use(LogFile.append(disk, LOG, id, found.goodBytes()), found.startBytes());
-        deleteFresh(); // a process may have died while it copied
+        deleteFresh(); // left over from a crash during compaction
         return new Recovery(id == null ? 0 : found.tornBytes(), damaged, false);
     }
 
@@ -95,16 +95,16 @@ final class MapLog implements AutoCloseable {
         }
     }
 
-    /** @param startBytes of the file's initial contents */
+    /** @param startBytes size of the file's initial snapshot */
     private void use(LogFile file, long startBytes) {
         log = file;
         copyAtBytes = startBytes + Math.max(pieceBytes, startBytes);
     }
 
     /**
-     * Checks that this process still owns the directory and its file.
+     * Verifies that this process still holds the directory lock and that the log file still exists.
      *
-     * @throws IOException if another process has taken them, or if they were removed
+     * @throws IOException if not
      */
     void check() throws IOException {
         if (disk.check()) return;
@@ -112,27 +112,22 @@ final class MapLog implements AutoCloseable {
         throw new IOException("somebody removed the files; all is written again");
     }
 
-    /**
-     * Whether changes are stored once they are appended and forced. If not, they are stored once a copy is finished.
-     */
+    /** Returns whether appends reach the log. If not, changes are only durable once a compaction completes. */
     boolean isUsable() {
         return log != null;
     }
 
-    /** Whether it is time to copy the map. */
+    /** Returns whether a compaction is due. */
     boolean shouldCopy() {
         return copy == null && (log == null || log.size() >= copyAtBytes);
     }
 
-    /** Whether a copy is in progress. */
+    /** Returns whether a compaction is in progress. */
     boolean isCopying() {
         return copy != null;
     }
 
-    /**
-     * Appends changes, null for a removal. After a crash a reader accepts all or none of them. If this throws, none are
-     * stored.
-     */
+    /** Appends a batch of changes atomically; a null value is a delete. If this throws, none are stored. */
     void append(Map<Key, byte @Nullable []> changes) throws IOException {
         LogFile to = log;
         if (to != null) {
@@ -145,7 +140,7 @@ final class MapLog implements AutoCloseable {
         if (copy != null) copy.since.putAll(changes);
     }
 
-    /** Everything appended before survives a power failure once this returns. */
+    /** Fsyncs the log. */
     void force() throws IOException {
         LogFile to = log;
         if (to == null) return;
@@ -157,9 +152,9 @@ final class MapLog implements AutoCloseable {
     }
 
     /**
-     * Starts a copy of the map.
+     * Starts a compaction.
      *
-     * @param all the map at a moment after everything that was appended before
+     * @param all a snapshot of the map that includes all changes appended so far
      */
     void beginCopy(Iterator<Stored> all) throws IOException {
         giveUpCopy();
@@ -171,7 +166,7 @@ final class MapLog implements AutoCloseable {
         }
     }
 
-    /** Writes the next piece of a copy. Returns whether the copy is now complete and has replaced the log. */
+    /** Performs one compaction step. Returns whether the compaction is complete and has replaced the log. */
     boolean copy() throws IOException {
         Copy now = copy;
         if (now == null) return false;
@@ -198,7 +193,9 @@ final class MapLog implements AutoCloseable {
         return true;
     }
 
-    /** If there is no room for a copy but the log still works, the log simply stays long. */
+    /**
+     * A failed compaction, for example on a full disk, is not fatal while the current log works; it is retried later.
+     */
     private void failedToCopy(IOException failed) throws IOException {
         giveUpCopy();
         if (log == null) throw failed;
@@ -206,7 +203,7 @@ final class MapLog implements AutoCloseable {
         LOGGER.warn("{}: the log cannot be shortened for now: {}", disk, failed.toString());
     }
 
-    /** Drops an unfinished copy. */
+    /** Aborts the compaction in progress, if any. */
     void giveUpCopy() {
         Copy half = copy;
         copy = null;
@@ -221,7 +218,7 @@ final class MapLog implements AutoCloseable {
 
     private void deleteFresh() {
         try {
-            disk.delete(FRESH); // it takes room
+            disk.delete(FRESH); // frees disk space
         } catch (IOException later) {
             LOGGER.debug("{}: {} is left behind", disk, FRESH, later);
         }

@@ -13,11 +13,11 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Files that hold secrets: readable by the owner only (0600), replaced as a whole. */
+/** Writes files that hold secrets: mode 0600, replaced atomically. */
 public final class PrivateFile {
     private PrivateFile() {}
 
-    /** Replaces a file's content; a crash leaves either the old or the new one. */
+    /** Replaces a file's content atomically. */
     public static void write(Path path, String text) throws IOException {
         Path fresh = path.resolveSibling(path.getFileName() + ".new");
         Files.deleteIfExists(fresh);

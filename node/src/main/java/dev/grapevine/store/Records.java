@@ -5,20 +5,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes changes of a map in a file. All numbers are big-endian.
+ * The log's file format. All numbers are big-endian.
  *
- * <p>A file begins with a head of 20 bytes: the text {@code GVSTORE} and the digit of the format's version, the file's
- * id (8), and the CRC-32C of both (4). Records follow:
- *
+ * <p>A file starts with a 20-byte header: the magic {@code GVSTORE} and a version digit (8), the file id (8), and the
+ * CRC-32C of both (4). Records follow:
  * <pre>
- * length of the body (4)
- * mark: 16 bits that follow from the length and the file's id (2)
- * CRC-32C of the id, the length and the body (4)
- * body: kind (1), length of the key (2), key, value
- * </pre>
- *
- * <p>With the id, a reader does not mistake remains of an older file on the disk for records of this one. With the
- * mark, a reader finds the next record after damaged bytes without a checksum at every byte.
+ * body length (4)
+ * mark: a 16-bit hash of the length and the file id (2)
+ * CRC-32C of the file id, the length and the body (4)
+ * body: kind (1), key length (2), key, value
+ * </pre> <p>The file id keeps recovery from mistaking stale blocks of an older file for records. The mark lets it resynchronize after corruption without computing a checksum at every offset.
  */
 final class Records {
     static final int FILE_HEAD_BYTES = 20;
@@ -29,20 +25,20 @@ final class Records {
 
     static final byte PUT = 0;
     static final byte REMOVE = 1;
-    /** The file's initial contents are before this record. Its key is a copy of the file's head. */
+    /** Ends the initial snapshot. Its key is a copy of the file header. */
     static final byte END = 2;
-    /** The next record belongs to the same batch. */
+    /** Flag: the next record belongs to the same batch. */
     static final byte MORE = 16;
-    /** Everything before this record has reached the disk. */
+    /** Flag: everything before this record was fsynced. */
     static final byte FORCED = 32;
 
     private static final long MAGIC = 0x4756_5354_4F52_4531L; // GVSTORE1
 
     private final long id;
     private final CRC32C crc = new CRC32C();
-    private final ByteBuffer salt = ByteBuffer.allocate(12); // the id, and a length
+    private final ByteBuffer salt = ByteBuffer.allocate(12); // the file id and a length
 
-    /** The records of the file with this id. */
+    /** Creates the codec for the file with this id. */
     Records(long id) {
         this.id = id;
         salt.putLong(0, id);
@@ -57,12 +53,12 @@ final class Records {
         return head.putInt(checksum(head, 0, 16)).array();
     }
 
-    /** Whether a file's head is at this offset; {@code at + FILE_HEAD_BYTES <= limit}. */
+    /** Returns whether a valid file header is at this offset; requires {@code at + FILE_HEADER_BYTES <= limit}. */
     static boolean isFileHead(ByteBuffer bytes, int at) {
         return bytes.getLong(at) == MAGIC && bytes.getInt(at + 16) == checksum(bytes, at, 16);
     }
 
-    /** Whether a file with this beginning has another version. A single changed bit counts as damage. */
+    /** Returns whether the header has another format version. A single flipped bit counts as corruption instead. */
     static boolean isOtherVersion(ByteBuffer bytes, int at) {
         long differs = bytes.getLong(at) ^ MAGIC;
         return differs != 0
@@ -100,7 +96,7 @@ final class Records {
         return (short) ((id ^ length) * 0x9E37_79B9_7F4A_7C15L >>> 48);
     }
 
-    /** @param bytes with an array */
+    /** @param bytes must be array-backed */
     int checksum(int length, ByteBuffer bytes, int start) {
         crc.reset();
         crc.update(salt.putInt(8, length).array(), 0, 12);

@@ -1,14 +1,14 @@
 package dev.grapevine.store;
 
 /**
- * The findings when a log was opened.
+ * The result of recovering a log.
  *
- * @param tornBytes at the end: an incomplete batch after a crash, or data that was never forced
- * @param damagedBytes that were stored but are no longer readable; a copy of the file is kept beside it
- * @param isMissing whether the directory was used before but its file is missing
+ * @param tornBytes discarded at the end: an incomplete batch, or data that was never fsynced
+ * @param damagedBytes corrupt bytes that had been fsynced; a copy of the file is kept
+ * @param isMissing whether the directory was used before but the log file is missing
  */
 record Recovery(long tornBytes, long damagedBytes, boolean isMissing) {
-    /** Whether the contents are complete as of some moment. */
+    /** Returns whether the recovered map is a consistent snapshot of some point in time. */
     boolean isWhole() {
         return damagedBytes == 0 && !isMissing;
     }

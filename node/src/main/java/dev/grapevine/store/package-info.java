@@ -1,6 +1,4 @@
-/**
- * A map of bytes that survives a restart, stored in an append-only log with checksums that is compacted now and then.
- */
+/** The write-ahead log: a durable map of bytes in a checksummed append-only file, with compaction. */
 @NullMarked
 package dev.grapevine.store;
 

@@ -6,20 +6,20 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * One of your objects on every node. It is created when the node starts, and again after each restart.
+ * One instance of your application object per node, created when the node starts and again after each restart.
  *
- * @param <A> the type of your objects
+ * @param <A> the application type
  */
 public final class Deployment<A> {
     private final Function<? super Grapevine, ? extends A> maker;
-    private final Map<Grapevine, A> running = new IdentityHashMap<>(); // looked up, never iterated
+    private final Map<Grapevine, A> running = new IdentityHashMap<>(); // never iterated
 
     Deployment(Function<? super Grapevine, ? extends A> maker) {
         this.maker = maker;
     }
 
     /**
-     * The object on a node.
+     * Returns the instance on a node.
      *
      * @throws IllegalStateException if the node is closed or has crashed
      */

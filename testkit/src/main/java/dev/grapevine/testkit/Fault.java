@@ -1,6 +1,6 @@
 package dev.grapevine.testkit;
 
-/** A network fault that lasts until it is healed. */
+/** An injected network fault that lasts until it is healed. */
 public final class Fault {
     private final Runnable heal;
     private boolean healed;
@@ -9,7 +9,7 @@ public final class Fault {
         this.heal = heal;
     }
 
-    /** Ends the fault. A second call does nothing. */
+    /** Ends the fault. Idempotent. */
     public void heal() {
         if (healed) return;
         healed = true;

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Runs a {@link GrapevineTest} with one seed after the other until one fails, and then shrinks that failure. The
- * annotation registers this extension.
+ * The JUnit extension behind {@link GrapevineTest}: runs the test for each seed until one fails, then shrinks the
+ * failure.
  */
 public final class GrapevineExtension implements TestTemplateInvocationContextProvider {
-    /** Made by JUnit. */
+    /** Called by JUnit. */
     public GrapevineExtension() {}
 
     @Override
@@ -39,7 +39,7 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
         if (named != null) return Stream.of(new Run(test, named, new AtomicBoolean()));
         AtomicBoolean failed = new AtomicBoolean();
         return Trial.seeds(test.firstSeed(), test.seeds())
-                .takeWhile(seed -> !failed.get()) // one failing seed is enough to look at
+                .takeWhile(seed -> !failed.get()) // stop at the first failing seed
                 .mapToObj(seed -> new Run(test, new Trial(seed, test.nodes(), new TreeSet<>()), failed));
     }
 
@@ -48,7 +48,7 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
                 .orElseThrow();
     }
 
-    /** One seed. */
+    /** The test invocation for one seed. */
     private static final class Run
             implements TestTemplateInvocationContext,
                     ParameterResolver,
@@ -100,14 +100,14 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
 
         @Override
         public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
-            if (failure instanceof org.opentest4j.TestAbortedException) throw failure; // no failure
+            if (failure instanceof org.opentest4j.TestAbortedException) throw failure; // a failed assumption
             failed.set(true);
             this.context = context;
             Shrinking shrinking = new Shrinking(context.getRequiredTestClass(), first, failure, faults(), this);
             if (System.getProperty(Trial.SEED) == null) shrinking.run();
             SeedFailure report = new SeedFailure(first.seed(), message(shrinking), shrinking.failure());
             if (!shrinking.failure().equals(failure))
-                report.addSuppressed(failure); // the first failure, with all nodes and faults
+                report.addSuppressed(failure); // the original failure, before shrinking
             throw report;
         }
 
@@ -149,14 +149,14 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
                 return null;
             } catch (Throwable thrown) {
                 if (thrown instanceof VirtualMachineError grave) throw grave;
-                // A missing node means that the test needs more nodes, whatever else happened.
+                // The test needs more nodes, so this shrink attempt is invalid.
                 for (Throwable cause = thrown; cause != null; cause = cause.getCause())
                     if (cause instanceof NoSuchNodeException) return null;
                 return thrown;
             }
         }
 
-        // A fresh object where possible, so that fields do not carry over from the run before.
+        // Returns a new test instance where possible, so that fields do not carry over between runs.
         private static @Nullable Object instance(ExtensionContext around, Method method) {
             if (Modifier.isStatic(method.getModifiers())) return null;
             Class<?> type = around.getRequiredTestClass();

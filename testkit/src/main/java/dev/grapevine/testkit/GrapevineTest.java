@@ -10,11 +10,9 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test method that runs once per seed, each time with a fresh {@link SimulatedCluster} as its parameter. The first
- * seed that fails ends the test. The failure is shrunk to fewer nodes and fewer faults, and reported with the property
- * that repeats it, {@code -Dgrapevine.seed=17}. Shrinking calls the method again, so keep the state of a run in local
- * variables.
- *
+ * Runs a test method once per seed, each time with a new {@link SimulatedCluster} as its parameter. The first failing
+ * seed ends the test. The failure is shrunk to fewer nodes and faults, and reported with the properties that reproduce
+ * it, such as {@code -Dgrapevine.seed=17}. Shrinking calls the method again, so keep per-run state in local variables.
  * <pre>{@code
  * @GrapevineTest(nodes = 50, seeds = 100)
  * void everyNodeDetectsACrash(SimulatedCluster cluster) {
@@ -30,18 +28,18 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestTemplate
 @ExtendWith(GrapevineExtension.class)
 public @interface GrapevineTest {
-    /** How many nodes, {@code >= 1}. */
+    /** The cluster size, {@code >= 1}. */
     int nodes() default 5;
 
-    /** How many seeds, {@code >= 1}. */
+    /** The number of seeds, {@code >= 1}. */
     int seeds() default 20;
 
-    /** The first seed; the others follow it. */
+    /** The first seed; the rest are consecutive. */
     long firstSeed() default 1;
 
-    /** The timing of membership. */
+    /** The timing profile of the nodes. */
     Profile profile() default Profile.LAN;
 
-    /** Whether the test begins when all nodes know each other. Otherwise it begins when they have just started. */
+    /** Whether to wait until all nodes have joined before the test starts. */
     boolean joined() default true;
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.testkit;
 
-/** A test asked for a node that its cluster does not have. */
+/** Thrown when a test refers to a node index outside its cluster. */
 public final class NoSuchNodeException extends IndexOutOfBoundsException {
     private static final long serialVersionUID = 1L;
 

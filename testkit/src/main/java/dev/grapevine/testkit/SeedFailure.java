@@ -1,6 +1,6 @@
 package dev.grapevine.testkit;
 
-/** A test failure for one seed, as small as it could be made. The message says how to repeat it. */
+/** A shrunk test failure for one seed. The message says how to reproduce it. */
 public final class SeedFailure extends AssertionError {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class SeedFailure extends AssertionError {
         this.seed = seed;
     }
 
-    /** The seed. */
+    /** Returns the failing seed. */
     public long seed() {
         return seed;
     }

@@ -4,18 +4,21 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Shrinks a failure: first to fewer nodes, then to fewer faults, as long as the same line fails in the same way. */
+/**
+ * Shrinks a failure, first to fewer nodes and then to fewer faults, as long as the same line throws the same exception
+ * type.
+ */
 final class Shrinking {
     private static final int MOST_TRIES = 60;
     private static final long MOST_NANOS = 20_000_000_000L;
 
-    /** Runs a test once more. */
+    /** Reruns the test. */
     interface Runs {
-        /** The exception of the test; null if it passed. */
+        /** Returns the test's exception; null if it passed. */
         @Nullable
         Throwable run(Trial trial);
 
-        /** The faults of the last run, including those left out. */
+        /** Returns the faults of the last run, including skipped ones. */
         List<String> faults();
     }
 
@@ -35,7 +38,7 @@ final class Shrinking {
         this.faults = List.copyOf(faults);
     }
 
-    /** Tries until nothing smaller fails, or the limits are reached. */
+    /** Shrinks until no smaller trial fails, or the attempt or time limit is reached. */
     void run() {
         for (int step = smallest.nodes() / 2; step > 0; ) {
             if (smallest.nodes() - step >= 1 && isKept(smallest.with(smallest.nodes() - step))) {
@@ -76,7 +79,7 @@ final class Shrinking {
         return true;
     }
 
-    /** The line of the test that failed. */
+    /** Returns the line of the test class at which it failed. */
     private @Nullable String place(Throwable thrown) {
         for (StackTraceElement frame : thrown.getStackTrace())
             if (frame.getClassName().startsWith(test.getName()))

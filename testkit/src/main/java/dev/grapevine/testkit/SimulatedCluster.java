@@ -26,13 +26,13 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 
 /**
- * A cluster of {@link Grapevine} nodes on a virtual network and in virtual time. It runs the code that ships, over
- * encoded bytes. Time passes only while the test or a callback waits: in {@link #runFor}, {@link #eventually} and the
- * like, in {@code join()} of a node's future, in {@link Grapevine#awaitMembers}. A virtual hour takes as long as its
- * events take. All randomness comes from the seed, so a test does the same each time.
+ * A deterministic simulation of a {@link Grapevine} cluster, on a virtual network and in virtual time. It runs the
+ * production code, including the wire format. Time advances only while the test or a callback waits: in {@link #runFor}
+ * or {@link #eventually}, in {@code join()} on a node's future, or in {@link Grapevine#awaitMembers}. Idle time costs
+ * nothing. All randomness derives from the seed, so runs are reproducible.
  *
- * <p>Listeners run in virtual time and may wait, too. An exception in a listener fails the test. Threads that the test
- * starts itself are refused, since no seed could repeat what they do.
+ * <p>Listeners run in virtual time and may wait too. An exception in a listener fails the test. Calls from threads that
+ * the test starts itself are rejected, since they would not be deterministic.
  */
 public final class SimulatedCluster implements AutoCloseable {
     private static final long LOOK_NANOS = 10_000_000;
@@ -40,10 +40,10 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private final Simulation simulation;
     private final VirtualTime time;
-    private final Map<Class<?>, Object> shared = new HashMap<>(); // looked up, never iterated
+    private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
     private final SplittableGenerator random;
     private final List<VirtualPlace> places = new ArrayList<>();
-    private final List<Grapevine> nodes = new ArrayList<>(); // the newest process of each place
+    private final List<Grapevine> nodes = new ArrayList<>(); // the latest process of each host
     private final List<Deployment<?>> deployments = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
     private final Set<Integer> without;
@@ -67,7 +67,10 @@ public final class SimulatedCluster implements AutoCloseable {
         for (int i = 0; i < size; i++) add();
     }
 
-    /** A cluster for tests without the annotation. {@link #awaitJoined} waits until its nodes know each other. */
+    /**
+     * Creates a cluster for tests that do not use {@link GrapevineTest}. Call {@link #awaitJoined} to wait until it has
+     * formed.
+     */
     public static SimulatedCluster of(int nodes, long seed) {
         return new SimulatedCluster(nodes, seed, settings(Profile.LAN), Set.of());
     }
@@ -76,30 +79,30 @@ public final class SimulatedCluster implements AutoCloseable {
         return number -> Grapevine.named("node-" + number).profile(profile);
     }
 
-    // Nodes.
+    // ---- nodes ----
 
-    /** How many nodes there are, up or down. */
+    /** Returns the number of nodes, up or down. */
     public int size() {
         return nodes.size();
     }
 
     /**
-     * The node with this number, {@code node-3} for 3. A restart makes a new object, like a new process; the old one is
-     * closed.
+     * Returns the node with this index, for example {@code node-3} for 3. A restart creates a new object, like a new
+     * process, and closes the old one.
      *
-     * @throws NoSuchNodeException if there are fewer nodes, as there may be while a failure is shrunk
+     * @throws NoSuchNodeException if the cluster is smaller, as it may be during shrinking
      */
     public Grapevine node(int number) {
         checkNumber(number);
         return nodes.get(number);
     }
 
-    /** All nodes, up or down, in the order of their numbers. */
+    /** Returns all nodes, up or down, by index. */
     public List<Grapevine> nodes() {
         return List.copyOf(nodes);
     }
 
-    /** The nodes that are up. */
+    /** Returns the nodes that are up. */
     public List<Grapevine> up() {
         return nodes.stream().filter(node -> !node.isClosed()).toList();
     }
@@ -111,10 +114,10 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
-     * Restarts all nodes with your own settings. Later starts use them as well.
+     * Restarts all nodes with custom settings, which also apply to later starts.
      *
-     * @param settings makes the settings from the number of a node; the cluster adds seeds. Files in a
-     *     {@link Builder#directory} survive a restart
+     * @param settings returns the builder for a node index; the cluster adds the seeds. Files in a {@link
+     *     Builder#directory} survive restarts
      */
     public void settings(IntFunction<Builder> settings) {
         this.settings = settings;
@@ -123,9 +126,9 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
-     * Creates an object of yours on every node, also on those that start later.
+     * Creates an instance of your application on every node, including nodes that start later.
      *
-     * @param maker receives the node at once when it starts
+     * @param maker called with each node as it starts
      */
     public <A> Deployment<A> deploy(Function<? super Grapevine, ? extends A> maker) {
         Deployment<A> deployment = new Deployment<>(maker);
@@ -159,14 +162,14 @@ public final class SimulatedCluster implements AutoCloseable {
         if (number < 0 || number >= nodes.size()) throw new NoSuchNodeException(number, nodes.size());
     }
 
-    // Time.
+    // ---- time ----
 
-    /** Virtual time since the start. */
+    /** Returns the virtual time since the start. */
     public Duration now() {
         return Duration.ofNanos(simulation.nowNanos());
     }
 
-    /** Lets this much virtual time pass. */
+    /** Advances virtual time. */
     public void runFor(Duration time) {
         this.time.pass(time);
     }
@@ -188,7 +191,7 @@ public final class SimulatedCluster implements AutoCloseable {
                 limit);
     }
 
-    /** Runs until all nodes that are up see exactly each other alive; fails after a minute of virtual time. */
+    /** Runs until every running node sees exactly the running nodes as live; fails after one minute of virtual time. */
     public void awaitJoined() {
         eventually("all nodes know each other", Duration.ofMinutes(1), () -> {
             List<Grapevine> up = up();
@@ -197,25 +200,25 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
-     * Lets time pass until a future is done. Use it for futures that do not come from a node, such as that of
-     * {@link CompletableFuture#allOf}: their own {@code join()} would wait in real time, for ever.
+     * Advances virtual time until a future completes. Needed for futures that do not come from a node, such as {@link
+     * CompletableFuture#allOf}, whose own {@code join()} would block forever in real time.
      */
     public <T> T await(CompletableFuture<T> future) {
         time.await(future::isDone);
         return future.join();
     }
 
-    /** Runs an action of the test after this much virtual time. The action may wait. */
+    /** Schedules an action in virtual time. The action may wait. */
     public void after(Duration delay, Runnable action) {
         time.after(delay, null, "an action of the test", action);
     }
 
-    // Assertions.
+    // ---- assertions ----
 
     /**
-     * Runs until a condition holds, and fails if it does not hold in time.
+     * Asserts liveness: runs until a condition holds, and fails if it does not hold in time.
      *
-     * @param claim what is claimed, for the message
+     * @param claim describes the condition in the failure message
      */
     public void eventually(String claim, Duration within, BooleanSupplier condition) {
         if (!runUntil(condition, within))
@@ -223,24 +226,24 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     /**
-     * Lets virtual time pass, and fails as soon as a condition does not hold. The condition is checked at the start,
-     * and after every step of any node.
+     * Asserts an invariant: advances virtual time and fails as soon as the condition is violated. It is checked at the
+     * start and after every step of any node.
      *
-     * @param claim what is claimed, for the message
+     * @param claim describes the condition in the failure message
      */
     public void always(String claim, Duration during, BooleanSupplier condition) {
         if (time.await(() -> !condition.getAsBoolean(), during))
             throw new AssertionError("does not hold at " + seconds() + ": " + claim + "\n" + describe());
     }
 
-    // Faults. Each has a number, so that shrinking can leave it out.
+    // ---- fault injection; faults are numbered, so that shrinking can skip them ----
 
-    /** Ends the process of a node, as {@code kill -9} does. Does nothing if it is down. */
+    /** Kills a node's process, like {@code kill -9}. Does nothing if the node is down. */
     public void crash(int number) {
         if (fault("crashes", number)) end(number);
     }
 
-    /** Switches a node's machine off: not even its operating system answers. Does nothing if the node is down. */
+    /** Powers off a node's host, so that even TCP resets stop. Does nothing if the node is down. */
     public void powerOff(int number) {
         if (!fault("is off", number) || node(number).isClosed()) return;
         simulation.powerOff(places.get(number).host());
@@ -252,19 +255,19 @@ public final class SimulatedCluster implements AutoCloseable {
         return node(number).isClosed() ? boot(number) : node(number);
     }
 
-    /** {@link #crash} and {@link #start}. */
+    /** Crashes a node and starts it again. */
     public void restart(int number) {
         if (!fault("restarts", number)) return;
         end(number);
         boot(number);
     }
 
-    /** Freezes the process of a node, as SIGSTOP does, until {@link #resume}. */
+    /** Freezes a node's process, like SIGSTOP, until {@link #resume}. */
     public void pause(int number) {
         if (fault("pauses", number)) simulation.pause(places.get(number).host());
     }
 
-    /** Lets a paused node run again. */
+    /** Resumes a paused node. */
     public void resume(int number) {
         checkNumber(number);
         simulation.resume(places.get(number).host());
@@ -274,19 +277,19 @@ public final class SimulatedCluster implements AutoCloseable {
         return fault(node(number).name() + " " + what);
     }
 
-    /** Cuts these nodes off from all others, in both directions. They still reach each other. */
+    /** Partitions these nodes from all others, in both directions. They can still reach each other. */
     public Fault partition(int... side) {
         return cut("partition: " + names(side) + " | the others", Cut.apart(bits(side)));
     }
 
-    /** Cuts the first half of the nodes off from the second. */
+    /** Partitions the first half of the nodes from the second half. */
     public Fault partitionInHalves() {
         int[] half = new int[size() / 2];
         for (int i = 0; i < half.length; i++) half[i] = i;
         return partition(half);
     }
 
-    /** Drops all that one node sends to another. The other direction stays open. */
+    /** Drops all traffic from one node to another, but not in the other direction. */
     public Fault oneWay(int from, int to) {
         return cut("one way: nothing from " + names(from) + " to " + names(to), new Cut.OneWay(bits(from), bits(to)));
     }
@@ -309,21 +312,21 @@ public final class SimulatedCluster implements AutoCloseable {
         return new Fault(() -> simulation.network().heal(cut));
     }
 
-    /** Drops each datagram with this probability from now on, {@code 0..1}. */
+    /** Sets the UDP packet loss probability, {@code 0..1}. */
     public void loss(double probability) {
         if (probability == 0 || fault("loss of " + probability))
             simulation.network().link(Link.LAN.loss(probability));
     }
 
-    /** Sets how packets travel from now on. */
+    /** Sets the latency and loss model of all links. */
     public void link(Link link) {
         if (fault("another link: " + link)) simulation.network().link(link);
     }
 
     /**
-     * Registers a fault that you cause yourself with {@link #simulation}.
+     * Registers a custom fault that you inject through {@link #simulation}.
      *
-     * @return whether to cause it
+     * @return false if shrinking skips it, in which case do not inject it
      */
     public boolean fault(String what) {
         int number = faults.size();
@@ -332,21 +335,21 @@ public final class SimulatedCluster implements AutoCloseable {
         return happens;
     }
 
-    // Other.
+    // ---- other ----
 
-    /** The random seed of this run. */
+    /** Returns the seed of this run. */
     public long seed() {
         return simulation.seed();
     }
 
-    /** Random numbers for the test, from the seed. */
+    /** Returns a random generator for the test, derived from the seed. */
     public RandomGenerator random() {
         return simulation.random();
     }
 
     /**
-     * The simulation beneath, for faults and networks that this class does not offer. Its hosts have the numbers of the
-     * nodes. Let time pass with this cluster's methods, not with the simulation's.
+     * Returns the underlying simulation, for faults and networks that this class does not offer. Host indexes equal
+     * node indexes. Advance time through this class, not through the simulation.
      */
     public Simulation simulation() {
         return simulation;
@@ -381,7 +384,7 @@ public final class SimulatedCluster implements AutoCloseable {
         return String.format(Locale.ROOT, "%.3f s", simulation.nowNanos() / 1e9);
     }
 
-    /** Ends all nodes and their callbacks, and closes their files. The annotation does this after each run. */
+    /** Stops all nodes and their callbacks, and closes their files. {@link GrapevineTest} does this after each run. */
     @Override
     public void close() {
         for (int i = 0; i < nodes.size(); i++) end(i);

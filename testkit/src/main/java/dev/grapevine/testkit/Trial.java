@@ -6,8 +6,8 @@ import java.util.stream.LongStream;
 /**
  * The parameters of one run of a test.
  *
- * @param nodes how many nodes
- * @param without numbers of the faults that are left out
+ * @param nodes the cluster size
+ * @param without indexes of the faults to skip
  */
 record Trial(long seed, int nodes, TreeSet<Integer> without) {
     static final String SEED = "grapevine.seed";
@@ -25,7 +25,7 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
         return new Trial(seed, nodes, more);
     }
 
-    /** The properties that repeat this run, as arguments for Maven or java. */
+    /** Returns the system properties that reproduce this run, as command-line arguments. */
     String properties(int nodesOfTheTest) {
         StringBuilder text = new StringBuilder("-D" + SEED + "=" + seed);
         if (nodes != nodesOfTheTest) text.append(" -D" + NODES + "=").append(nodes);
@@ -40,7 +40,7 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
         return text.toString();
     }
 
-    /** The run that the properties name; null if they name no seed. */
+    /** Returns the run specified by system properties; null if no seed is set. */
     static @org.jspecify.annotations.Nullable Trial named(int nodesOfTheTest) {
         String seed = System.getProperty(SEED);
         if (seed == null || seed.isBlank()) return null;
@@ -51,7 +51,10 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
         return new Trial(number(SEED, seed), nodes == null ? nodesOfTheTest : (int) number(NODES, nodes), without);
     }
 
-    /** The seeds of a test: those of the annotation, unless the property names a number or a range like 101-200. */
+    /**
+     * Returns the seeds of a test: those of the annotation, unless {@code grapevine.seeds} gives a count or a range
+     * such as 101-200.
+     */
     static LongStream seeds(long first, int count) {
         String named = System.getProperty(SEEDS, "" + count);
         int dash = named.indexOf('-');

@@ -117,7 +117,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         }
         open.add(answer);
         Reply reply = simulation.command(host, command);
-        // Followers of the future may send commands to the machine, which is still at work. So they run later.
+        // Deferred, since dependent stages may send commands while the machine is still handling this one.
         reply.whenDone(() -> time.after(Duration.ZERO, this, "a follower of a future", () -> complete(answer, reply)));
         return answer;
     }
@@ -144,10 +144,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         return held[0];
     }
 
-    /**
-     * Virtual time stands still until the outside future is done, so that the run does not depend on how long that
-     * takes.
-     */
+    /** Freezes virtual time until the external future completes, so that the run does not depend on its duration. */
     @Override
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> outside) {
         time.check();
@@ -184,7 +181,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         return closed;
     }
 
-    /** Ends the process as {@code kill -9} does. Events that it has published still reach its listeners. */
+    /** Stops the process like {@code kill -9}. Events published earlier are still delivered. */
     @Override
     @SuppressWarnings("ReferenceEquality") // the host may run a later process
     public void close() {
@@ -196,7 +193,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         closed.complete(null);
     }
 
-    /** The process is gone: its callbacks neither start nor continue. */
+    /** Marks the process as crashed: its callbacks neither start nor resume. */
     void vanish() {
         gone = true;
     }
@@ -206,7 +203,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         return gone;
     }
 
-    // Called while the machine is at work.
+    // Called while the machine is handling an input.
 
     void published(Event event) {
         if (!tap.wants(event)) return;

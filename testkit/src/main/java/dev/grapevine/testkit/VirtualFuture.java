@@ -7,9 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * A future in virtual time: waiting for it lets virtual time pass. All futures derived from it are of the same kind.
- */
+/** A future whose blocking methods advance virtual time. Dependent futures behave the same way. */
 final class VirtualFuture<T> extends CompletableFuture<T> {
     private final VirtualTime time;
 

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A host of the simulation. It runs one process after another. */
+/** A simulated host, which runs one process at a time. */
 final class VirtualPlace implements World, Place, MachineFactory {
     private final Simulation simulation;
     private final VirtualTime time;
@@ -41,7 +41,7 @@ final class VirtualPlace implements World, Place, MachineFactory {
         return host;
     }
 
-    /** The running process, or the last one. */
+    /** Returns the driver of the current or last process. */
     @Nullable
     VirtualDriver driver() {
         return driver;
@@ -95,7 +95,7 @@ final class VirtualPlace implements World, Place, MachineFactory {
         return made;
     }
 
-    /** A host of a simulation keeps its address. */
+    /** A simulated host keeps its address. */
     @Override
     public void close() {}
 

@@ -14,12 +14,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets threads take turns, so that only one runs at any time and the same seed gives the same run. A thread that waits
- * hands its turn to another one. That one lets virtual time pass until a thread's wait is over. It also runs the
- * callbacks, so a callback that does not wait costs no switch.
+ * A cooperative scheduler that runs one thread at a time, which makes runs deterministic. A thread that blocks passes
+ * control to a pool thread, which steps the simulation until some thread's wait ends. Callbacks run on that pool
+ * thread, so a callback that does not block needs no context switch.
  */
 final class VirtualTime {
-    /** The limit for waits that name none. */
+    /** The timeout for waits that specify none. */
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
 
     private static final ExecutorService THREADS = new ThreadPoolExecutor(
@@ -32,11 +32,11 @@ final class VirtualTime {
 
     /** A process whose callbacks run here. */
     interface Process {
-        /** Whether the process has crashed: none of its code runs any more. */
+        /** Returns whether the process has crashed, after which none of its code runs. */
         boolean isGone();
     }
 
-    /** Ends the callbacks of a crashed process. */
+    /** Unwinds the callbacks of a crashed process. */
     private static final class Gone extends Error {
         private static final long serialVersionUID = 1;
 
@@ -54,7 +54,7 @@ final class VirtualTime {
         boolean holds;
         volatile boolean interrupted;
 
-        /** The exception of the condition, or the one that ends the waiting process. */
+        /** Thrown to the waiter: the condition's exception, or {@link Gone}. */
         @Nullable
         Throwable failure;
 
@@ -69,14 +69,14 @@ final class VirtualTime {
     private final List<Wait> waits = new ArrayList<>();
     private volatile Thread running = Thread.currentThread();
     private @Nullable Process acting; // the process whose callback runs; null for the test
-    private @Nullable Throwable failure; // the exception of a callback or a machine, which the test will throw
+    private @Nullable Throwable failure; // thrown by a callback or machine; rethrown in the test
     private boolean closed;
 
     VirtualTime(Simulation simulation) {
         this.simulation = simulation;
     }
 
-    /** Refuses threads that do not belong to the simulation. */
+    /** Rejects calls from threads outside the simulation. */
     void check() {
         Thread caller = Thread.currentThread();
         if (caller != running)
@@ -86,22 +86,22 @@ final class VirtualTime {
                             + " future's ...Async methods or cluster.after");
     }
 
-    /** Lets this much time pass. */
+    /** Advances virtual time. */
     void pass(Duration time) {
         await(() -> false, time);
     }
 
     /**
-     * Lets time pass until a condition holds. The condition is checked after every step of the simulation.
+     * Advances virtual time until a condition holds. It is checked after every simulation step.
      *
-     * @return whether it held in time
+     * @return false on timeout
      */
     boolean await(BooleanSupplier condition, Duration limit) {
         check();
         if (condition.getAsBoolean()) return true;
         Wait wait = new Wait(condition, simulation.nowNanos() + limit.toNanos(), acting);
         waits.add(wait);
-        simulation.at(wait.untilNanos, () -> {}); // so that a step ends at that very moment
+        simulation.at(wait.untilNanos, () -> {}); // makes a step end exactly at the deadline
         THREADS.execute(this::run);
         try {
             wait.turn.acquire();
@@ -115,7 +115,7 @@ final class VirtualTime {
         Throwable fault = failure;
         if (fault != null && acting == null) {
             failure = null;
-            throw VirtualTime.<RuntimeException>asItIs(fault.fillInStackTrace()); // shows the line of the test
+            throw VirtualTime.<RuntimeException>asItIs(fault.fillInStackTrace()); // so that the stack trace points to the test
         }
         if (wait.interrupted) {
             Thread.currentThread().interrupt();
@@ -125,7 +125,7 @@ final class VirtualTime {
         return wait.holds;
     }
 
-    /** Lets time pass until a condition holds that must hold soon. */
+    /** Advances virtual time until a condition holds; throws after an hour. */
     void await(BooleanSupplier condition) {
         if (!await(condition, LONGEST_WAIT))
             throw new IllegalStateException("what was waited for did not come within an hour of virtual time");
@@ -136,13 +136,15 @@ final class VirtualTime {
         simulation.after(delay, () -> call(process, what, callback));
     }
 
-    /** Runs tasks for the process whose callback runs now, one after another, at this very moment of virtual time. */
+    /**
+     * Returns an executor that runs tasks sequentially, at the current virtual time, on behalf of the current process.
+     */
     Executor executor() {
         Process process = acting;
         return task -> after(Duration.ZERO, process, "an asynchronous task", task);
     }
 
-    /** Ends every callback that still waits. */
+    /** Unwinds all callbacks that are still waiting. */
     void close() {
         closed = true;
         await(() -> waits.size() <= 1, Duration.ofSeconds(1));
@@ -165,7 +167,7 @@ final class VirtualTime {
         }
     }
 
-    // Runs the simulation until a thread's wait is over, and hands the turn to that thread.
+    // Steps the simulation until some thread's wait ends, and passes control to that thread.
     private void run() {
         running = Thread.currentThread();
         acting = null;
@@ -185,7 +187,7 @@ final class VirtualTime {
     }
 
     private @Nullable Wait firstThatIsOver() {
-        for (int i = 0; i < waits.size(); i++) { // a condition may wait itself, which adds one
+        for (int i = 0; i < waits.size(); i++) { // by index, since a condition may itself wait and add an element
             Wait wait = waits.get(i);
             if (!wait.isAsked && isOver(wait)) return wait;
         }
