@@ -3,7 +3,7 @@ package dev.grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.Input;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.MembershipSettings;
@@ -20,11 +20,10 @@ import dev.grapevine.runtime.Place;
 import dev.grapevine.runtime.World;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.stack.PartSettings;
+import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.topic.TopicAim;
 import dev.grapevine.wire.KeyRing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,11 +66,11 @@ public final class Builder {
     private boolean clearText;
     private @Nullable Path directory;
     private Duration sync = Duration.ofSeconds(1);
-    private Exchange exchange = Exchange.PUSH_PULL;
+    private GossipMode exchange = GossipMode.PUSH_PULL;
     private int fanout = 1;
     private @Nullable Duration interval;
     private @Nullable Executor executor;
-    private PartSettings parts = PartSettings.DEFAULT;
+    private ProtocolSettings parts = ProtocolSettings.DEFAULT;
     private @Nullable RecorderSettings recording;
 
     Builder(String name) {
@@ -259,7 +258,7 @@ public final class Builder {
     }
 
     /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
-    public Builder exchange(Exchange exchange) {
+    public Builder exchange(GossipMode exchange) {
         this.exchange = exchange;
         return this;
     }
@@ -291,7 +290,7 @@ public final class Builder {
      * @throws IllegalArgumentException if less than 2 MiB
      */
     public Builder topicMemory(long bytes) {
-        this.parts = parts.withMaxKeptBytes(bytes);
+        this.parts = parts.withTopicBufferBytes(bytes);
         return this;
     }
 
@@ -303,19 +302,6 @@ public final class Builder {
      */
     public Builder stateBytesPerSecond(long bytes) {
         this.parts = parts.withStateBytesPerSecond(bytes);
-        return this;
-    }
-
-    /**
-     * Limits the bytes that this node sends for topics, and sets the share of members that should receive each {@link
-     * dev.grapevine.core.Guarantee#BEST_EFFORT} message. The node announces such messages to as many neighbours as the
-     * present network requires.
-     *
-     * @param bytesPerSecond {@code >= 1024}; {@link Long#MAX_VALUE} for no limit
-     * @param coverage share of the members, {@code 0.5..0.999999}; 0 for as many as possible
-     */
-    public Builder topicAim(long bytesPerSecond, double coverage) {
-        this.parts = parts.withTopics(new TopicAim(bytesPerSecond, coverage));
         return this;
     }
 
@@ -342,15 +328,6 @@ public final class Builder {
      */
     public Builder record(Path directory, long maxBytes) {
         this.recording = RecorderSettings.in(directory).withRingBytes(maxBytes);
-        return this;
-    }
-
-    /**
-     * Records like {@link #record(Path)}, but only the lengths of packets and payloads. Such a recording can be read
-     * but not replayed.
-     */
-    public Builder recordLengths(Path directory) {
-        this.recording = RecorderSettings.in(directory).withoutPayloads();
         return this;
     }
 
@@ -413,14 +390,14 @@ public final class Builder {
                     + " needs a key, or inClearOnTheNetwork() if everyone there may read along");
         }
         MembershipSettings times = MembershipSettings.of(profile);
-        if (probe != null) times = times.probe(probe);
-        if (suspicion != null) times = times.suspicion(suspicion);
+        if (probe != null) times = times.probeInterval(probe);
+        if (suspicion != null) times = times.suspicionTimeout(suspicion);
         if (phiThreshold > 0) times = times.phiAccrual(phiThreshold);
-        if (forgetFailed != null) times = times.forgetFailedAfter(forgetFailed);
+        if (forgetFailed != null) times = times.reapFailedAfter(forgetFailed);
         if (partial) times = times.withPartialView();
         if (partial && directory != null)
             throw new IllegalArgumentException("a node that knows its neighbours only keeps no state in a directory");
-        long periodNanos = interval == null ? times.gossipNanos() : interval.toNanos();
+        long periodNanos = interval == null ? times.gossipIntervalNanos() : interval.toNanos();
         return place.adjusted(new NodeSettings(
                 cluster,
                 name,
@@ -432,7 +409,7 @@ public final class Builder {
                 times,
                 new RumorSettings(periodNanos, fanout, exchange, false),
                 store == null ? List.of() : store.addresses(),
-                parts.withKeepsState(store != null)));
+                parts.withPersistState(store != null)));
     }
 
     private Grapevine run(Place place, Consumer<? super Grapevine> first) {
@@ -462,7 +439,7 @@ public final class Builder {
                 OwnName.followAll(
                         place.address().port(),
                         node::isClosed,
-                        all -> listening.command(new MemberCommand.ListensOn(all)));
+                        all -> listening.command(new MemberCommand.SetListenAddresses(all)));
             }
             node.willJoin(seeds);
             first.accept(node);
@@ -488,9 +465,9 @@ public final class Builder {
         Effects effects = new Effects();
         machine.handle(new Input.WallClock(epochMillis), 0, effects);
         store.restore(state, command -> {
-            machine.handle(new Input.Commanded(0, command), 0, effects);
+            machine.handle(new Input.CommandReceived(0, command), 0, effects);
             for (Effect effect : effects.list())
-                if (effect instanceof Effect.Publish(StateEvent.Keep kept)) store.onEvent(kept);
+                if (effect instanceof Effect.Publish(StateEvent.Persist kept)) store.onEvent(kept);
             effects.clear();
         });
     }

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * witness the failure asks its peers for the age of the failure. Using an age avoids depending on synchronized clocks.
  */
 final class Expiries {
-    private static final String HANDLER = "grapevine/failed-for"; // request: a member name; response: milliseconds, or empty
+    private static final String HANDLER =
+            "grapevine/failed-for"; // request: a member name; response: milliseconds, or empty
     private static final long LOOK_NANOS = 60_000_000_000L; // maximum interval between checks of a member
     private static final long RETRY_NANOS = 10_000_000_000L; // while the member or the age of its failure is unknown
     private static final int ASKED = 3; // several, since a peer may be new itself or run an older release

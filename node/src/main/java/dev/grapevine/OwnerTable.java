@@ -85,7 +85,8 @@ final class OwnerTable {
         double least = Double.POSITIVE_INFINITY;
         for (int i = 0; i < hashes.length; i++) {
             double x = (draw(slot, i) + 1) * 0x1p-53;
-            if (1 - x > least * participants.get(i).weight()) continue; // -ln x >= 1 - x, which often saves the logarithm
+            if (1 - x > least * participants.get(i).weight())
+                continue; // -ln x >= 1 - x, which often saves the logarithm
             double cost = cost(slot, i);
             if (cost >= least) continue;
             least = cost;

@@ -1,9 +1,8 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RefusedException;
-import dev.grapevine.query.Queries;
 import dev.grapevine.query.QueryCommand;
-import dev.grapevine.query.Questioned;
+import dev.grapevine.query.QueryProtocol;
+import dev.grapevine.query.QueryReceived;
 import dev.grapevine.runtime.Driver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -48,17 +47,17 @@ public final class Query {
 
     /** An incoming query. Respond at most once. */
     public static final class Question {
-        private final Questioned asked;
+        private final QueryReceived asked;
         private final Driver driver;
 
-        Question(Questioned asked, Driver driver) {
+        Question(QueryReceived asked, Driver driver) {
             this.asked = asked;
             this.driver = driver;
         }
 
         /** Returns the name of the member that sent the query. */
         public String asker() {
-            return asked.asker();
+            return asked.sender();
         }
 
         /** Returns the name of the query. */
@@ -81,7 +80,7 @@ public final class Query {
          * deadline.
          */
         public CompletableFuture<Void> answer(byte[] bytes) {
-            return driver.command(new QueryCommand.Answer(asked.asker(), asked.id(), bytes.clone()))
+            return driver.command(new QueryCommand.Respond(asked.sender(), asked.id(), bytes.clone()))
                     .thenAccept(done -> {});
         }
 
@@ -134,12 +133,13 @@ public final class Query {
      *     if the query exceeds a limit or too many queries are in flight
      */
     public CompletableFuture<Result> ask() {
-        return driver.command(new QueryCommand.Ask(name, payload, tags, timeout.toNanos()))
+        return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
                 .thenApply(answer -> {
-                    Queries.Result result = (Queries.Result) answer;
+                    QueryProtocol.Result result = (QueryProtocol.Result) answer;
                     List<Answer> answers = new ArrayList<>();
-                    for (Queries.Answer each : result.answers()) answers.add(new Answer(each.member(), each.payload()));
-                    return new Result(result.asked(), result.acknowledged(), List.copyOf(answers));
+                    for (QueryProtocol.MemberResponse each : result.responses())
+                        answers.add(new Answer(each.member(), each.payload()));
+                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(answers));
                 });
     }
 }

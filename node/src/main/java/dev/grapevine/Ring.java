@@ -32,7 +32,8 @@ public final class Ring {
     private int releasing; // revocations whose listeners have not returned; guarded by rings
 
     private final List<String> called = new ArrayList<>(); // keys with a running request handler; guarded by rings
-    private final List<Thread> workers = new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
+    private final List<Thread> workers =
+            new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
 
     Ring(Rings rings, String name, Participants participants) {
         this.rings = rings;

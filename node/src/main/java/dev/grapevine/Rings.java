@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Members without a ring, such as agents, vote as soon as any peer has one, so that they do not block the hand-off.
  */
 final class Rings {
-    private static final String FACT = StateKey.RING_FACT;
+    private static final String FACT = StateKey.RING_PREFIX;
     static final int MOST_TAG_BYTES = StateKey.MAX_NAME_BYTES - FACT.length();
     private static final long LOOK_NANOS = 50_000_000; // minimum interval between evaluations
     private static final long AGAIN_NANOS = 500_000_000;
@@ -93,9 +93,9 @@ final class Rings {
     /** Returns whether {@link #happened} needs this event. */
     static boolean concerns(Event event) {
         return event instanceof StateEvent.Changed change
-                ? change.key().isRingFact() || RingSettings.isFact(change.key())
+                ? change.key().isRingKey() || RingSettings.isFact(change.key())
                 : event instanceof MemberChanged
-                        || event instanceof Paused paused && paused.lostNanos() >= LONG_PAUSE_NANOS;
+                        || event instanceof Paused paused && paused.pauseNanos() >= LONG_PAUSE_NANOS;
     }
 
     /** Called on the event loop. Rings have their own queue, so that application listeners cannot delay them. */
@@ -139,7 +139,7 @@ final class Rings {
     private void onEvent(Event event) {
         switch (event) {
             case StateEvent.Changed change
-            when change.key().isRingFact() -> {
+            when change.key().isRingKey() -> {
                 byte[] value = Replica.value(change.after());
                 Statement said = value == null ? null : Statement.of(new String(value, StandardCharsets.UTF_8));
                 synchronized (this) {

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Counters;
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.CounterState;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateCommand;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +24,7 @@ public final class SharedCounter {
 
     /** Returns the sum of all changes on the local replica. */
     public long value() {
-        return replica.read(store -> Counters.value(store, name));
+        return replica.read(store -> CounterState.value(store, name));
     }
 
     /**
@@ -33,13 +33,13 @@ public final class SharedCounter {
      * @param by positive or negative, at most 2^40 in magnitude
      */
     public CompletableFuture<Update> add(long by) {
-        return replica.update(new StateCommand.Count(name, by));
+        return replica.update(new StateCommand.Increment(name, by));
     }
 
     /** Adds a listener for the value. Rapid changes may be coalesced. */
     public Subscription listen(LongConsumer listener) {
         AtomicLong last = new AtomicLong(value());
-        return replica.listen(Spaces.counter(name), key -> true, change -> {
+        return replica.listen(Namespaces.counter(name), key -> true, change -> {
             long now = value();
             if (last.getAndSet(now) != now) listener.accept(now);
         });

@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.state.Spaces;
+import dev.grapevine.state.Namespaces;
 import dev.grapevine.state.StateKey;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +24,7 @@ public final class SharedSet {
 
     SharedSet(Replica replica, String name) {
         this.replica = replica;
-        this.space = Spaces.set(name);
+        this.space = Namespaces.set(name);
     }
 
     /** Returns whether the local replica contains the element. */

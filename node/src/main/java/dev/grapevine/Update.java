@@ -1,17 +1,17 @@
 package dev.grapevine;
 
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.state.SeenBy;
+import dev.grapevine.state.ReplicationProgress;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateKey;
 import java.util.concurrent.CompletableFuture;
 
 /** A write that was applied to the local replica. It replicates asynchronously; use this object to wait for that. */
 public final class Update {
-    private final dev.grapevine.state.Update update;
+    private final dev.grapevine.state.LocalWrite update;
     private final Driver driver;
 
-    Update(dev.grapevine.state.Update update, Driver driver) {
+    Update(dev.grapevine.state.LocalWrite update, Driver driver) {
         this.update = update;
         this.driver = driver;
     }
@@ -46,9 +46,9 @@ public final class Update {
     }
 
     private CompletableFuture<Seen> await(int members) {
-        return driver.command(new StateCommand.Await(update, members), answer -> {
-            SeenBy by = (SeenBy) answer;
-            return new Seen(by.members(), by.seen(), by.viewChanged());
+        return driver.command(new StateCommand.AwaitReplication(update, members), answer -> {
+            ReplicationProgress by = (ReplicationProgress) answer;
+            return new Seen(by.members(), by.replicas(), by.viewChanged());
         });
     }
 
@@ -56,7 +56,7 @@ public final class Update {
     @Override
     public String toString() {
         StateKey key = update.key();
-        String collection = key.isShared() ? key.space().substring(1) : key.owner(); // without the type prefix
+        String collection = key.isShared() ? key.namespace().substring(1) : key.owner(); // without the type prefix
         return collection + "/" + key.name() + ":" + update.version();
     }
 }

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
 
 /** The parent of all simulation commands. */
 @Command(
+        name = "sim",
         description = "Simulate clusters and epidemics on virtual time, from a seed.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
@@ -27,8 +28,8 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "  # One of 100 nodes crashes",
-            "  ./grapevine sim run crash-ten --nodes 100 --seed 2",
+            "  grapevine sim run crash-ten --nodes 100 --seed 2",
             "  # An epidemic among a million nodes, beside theory",
-            "  ./grapevine sim epidemic --nodes 1e6 --report out.html"
+            "  grapevine sim epidemic --nodes 1e6 --report out.html"
         })
 final class SimCommand {}

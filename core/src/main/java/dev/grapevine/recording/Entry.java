@@ -16,8 +16,6 @@ public sealed interface Entry {
      * @param firstInput number of the first input in this segment
      * @param startEpochMillis the wall clock when the machine was created, milliseconds since 1970
      * @param seed of the machine's random generator, L64X128MixRandom
-     * @param redacted whether only the lengths of datagrams, stream bytes and payloads were recorded. Such a recording
-     *     can be read but not replayed
      * @param settings the machine's settings, see {@link EntryDecoder#settings}
      */
     record Header(
@@ -28,21 +26,19 @@ public sealed interface Entry {
             long firstInput,
             long startEpochMillis,
             long seed,
-            boolean redacted,
             byte[] settings)
             implements Entry {
-        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, false, new byte[0]);
+        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, new byte[0]);
 
-        Header pass(Fields f) {
+        Header visitFields(Fields f) {
             return new Header(
-                    f.text(machine, 0, ValueWriter.MAX_NAME),
-                    f.text(name, 0, ValueWriter.MAX_NAME),
+                    f.string(machine, 0, ValueWriter.MAX_NAME),
+                    f.string(name, 0, ValueWriter.MAX_NAME),
                     f.i64(recording),
                     f.varint(segment, 0, Integer.MAX_VALUE),
                     f.varint(firstInput),
                     f.varint(startEpochMillis),
                     f.i64(seed),
-                    f.flag(redacted),
                     f.bytes(settings, EntryEncoder.MAX_BYTES));
         }
     }
@@ -52,7 +48,7 @@ public sealed interface Entry {
      *
      * @param nowNanos the machine's time
      */
-    record Handled(long nowNanos, Input input, Outcome outcome) implements Entry {}
+    record Handled(long nowNanos, Input input, InputResult result) implements Entry {}
 
     /** {@code count} inputs are missing here, because the disk was slower than the node. */
     record Gap(long count) implements Entry {}

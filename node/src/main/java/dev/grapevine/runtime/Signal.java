@@ -46,7 +46,8 @@ final class Signal {
             while (true) {
                 boolean last = ended;
                 long seen = changes;
-                if (condition.getAsBoolean()) return true; // outside the lock, since the condition may call into the event loop
+                if (condition.getAsBoolean())
+                    return true; // outside the lock, since the condition may call into the event loop
                 if (last || leftNanos <= 0) return false;
                 lock.lock();
                 try {

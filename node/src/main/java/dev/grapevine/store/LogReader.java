@@ -17,7 +17,8 @@ final class LogReader {
     private ByteBuffer window = ByteBuffer.allocate(1 << 16).flip(); // positioned at the next byte
     private long offset; // file offset of that byte
     private final List<Change> batch = new ArrayList<>();
-    private final List<Change> doubtful = new ArrayList<>(); // found after unreadable bytes; valid only if those turn out to be corruption
+    private final List<Change> doubtful =
+            new ArrayList<>(); // found after unreadable bytes; valid only if those turn out to be corruption
     private long good; // see Extent
     private long start;
     private long damaged;

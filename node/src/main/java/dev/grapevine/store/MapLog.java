@@ -1,6 +1,6 @@
 package dev.grapevine.store;
 
-import dev.grapevine.state.Stored;
+import dev.grapevine.state.StorageRecord;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Iterator;
@@ -29,7 +29,7 @@ final class MapLog implements AutoCloseable {
      *
      * @param since changes appended after the snapshot was taken
      */
-    private record Copy(LogFile to, Iterator<Stored> rest, Map<Key, byte @Nullable []> since) {}
+    private record Copy(LogFile to, Iterator<StorageRecord> rest, Map<Key, byte @Nullable []> since) {}
 
     private final Disk disk;
     private final long pieceBytes;
@@ -156,7 +156,7 @@ final class MapLog implements AutoCloseable {
      *
      * @param all a snapshot of the map that includes all changes appended so far
      */
-    void beginCopy(Iterator<Stored> all) throws IOException {
+    void beginCopy(Iterator<StorageRecord> all) throws IOException {
         giveUpCopy();
         lastId = Math.max(lastId + 1, System.currentTimeMillis());
         try {
@@ -173,7 +173,7 @@ final class MapLog implements AutoCloseable {
         try {
             Map<Key, byte @Nullable []> piece = new LinkedHashMap<>();
             for (long bytes = 0; bytes < pieceBytes && now.rest.hasNext(); ) {
-                Stored next = now.rest.next();
+                StorageRecord next = now.rest.next();
                 byte[] value = next.value();
                 piece.put(new Key(next.key()), value);
                 bytes += next.key().length + (value == null ? 0 : value.length);

@@ -115,7 +115,8 @@ final class VirtualTime {
         Throwable fault = failure;
         if (fault != null && acting == null) {
             failure = null;
-            throw VirtualTime.<RuntimeException>asItIs(fault.fillInStackTrace()); // so that the stack trace points to the test
+            throw VirtualTime.<RuntimeException>asItIs(
+                    fault.fillInStackTrace()); // so that the stack trace points to the test
         }
         if (wait.interrupted) {
             Thread.currentThread().interrupt();

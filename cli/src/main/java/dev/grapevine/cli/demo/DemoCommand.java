@@ -6,7 +6,7 @@ import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.core.Event;
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -42,19 +42,20 @@ import picocli.CommandLine.TypeConversionException;
  * other threads; what they change is guarded by this object.
  */
 @Command(
+        name = "demo",
         description = "Start real nodes on loopback, let a rumor spread, and show how.",
         mixinStandardHelpOptions = true,
-        subcommands = {StateDemo.class, BroadcastCommand.class},
+        subcommands = {StateDemo.class},
         exitCodeList = {
             "0:every living node received the rumor, every killed one was detected",
             "1:one was not",
             "2:wrong usage"
         },
         footer = {
-            "  ./grapevine demo",
-            "  ./grapevine demo --nodes 100 --exchange pull --loss 20%",
-            "  ./grapevine demo --nodes 20 --kill 2",
-            "  ./grapevine demo --nodes 1000 --json"
+            "  grapevine demo",
+            "  grapevine demo --nodes 100 --exchange pull --loss 20%",
+            "  grapevine demo --nodes 20 --kill 2",
+            "  grapevine demo --nodes 1000 --json"
         })
 public final class DemoCommand implements Callable<Integer> {
     private static final int MOST_NODES = 5_000; // two sockets each; a process may have some tens of thousands
@@ -66,7 +67,7 @@ public final class DemoCommand implements Callable<Integer> {
     private int fanout = 1;
 
     @Option(names = "--exchange", paramLabel = "WAY", description = "push, pull or push-pull (default: push-pull).")
-    private Exchange exchange = Exchange.PUSH_PULL;
+    private GossipMode exchange = GossipMode.PUSH_PULL;
 
     @Option(names = "--interval", paramLabel = "TIME", description = "The period, such as 50ms or 1s (default: 100ms).")
     private Duration interval = Duration.ofMillis(100);
@@ -82,9 +83,6 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Option(names = "--record", paramLabel = "DIR", description = "Record every node there, for 'grapevine replay'.")
     private @Nullable Path directory;
-
-    @Option(names = "--redact", description = "With --record: keep only the length of payloads and packets.")
-    private boolean redact;
 
     @Mixin
     private Output.Seeded output = new Output.Seeded();
@@ -112,7 +110,7 @@ public final class DemoCommand implements Callable<Integer> {
     /** Records a node if the user asked for it. */
     private Builder recorded(Builder node) {
         if (directory == null) return node;
-        return redact ? node.recordLengths(directory) : node.record(directory);
+        return node.record(directory);
     }
 
     @Override
@@ -124,7 +122,6 @@ public final class DemoCommand implements Callable<Integer> {
         if (interval.isZero() || interval.compareTo(Duration.ofMinutes(1)) > 0)
             throw output.wrong("--interval must be within 1ms to 1m, not " + interval.toMillis() + "ms");
         if (message.isEmpty()) throw output.wrong("--message must not be empty");
-        if (redact && directory == null) throw output.wrong("--redact is for --record");
         output.checkDirectory("--record", directory);
         long seed = output.seed();
         DemoResult result;
@@ -209,9 +206,8 @@ public final class DemoCommand implements Callable<Integer> {
 
     /** As in the textbook, nodes exchange in every period, even when nothing is new. */
     private static NodeSettings exchangeAlways(NodeSettings settings) {
-        RumorSettings rumors = settings.exchange();
-        return settings.withExchange(
-                new RumorSettings(rumors.periodNanos(), rumors.fanout(), rumors.direction(), true));
+        RumorSettings rumors = settings.rumors();
+        return settings.withRumors(new RumorSettings(rumors.intervalNanos(), rumors.fanout(), rumors.mode(), true));
     }
 
     private synchronized void onEvent(int node, Event event, Cluster cluster) {
@@ -346,13 +342,13 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     /** Reads {@code push-pull} and the other ways. */
-    public static final class ExchangeConverter implements ITypeConverter<Exchange> {
+    public static final class ExchangeConverter implements ITypeConverter<GossipMode> {
         @Override
-        public Exchange convert(String text) {
+        public GossipMode convert(String text) {
             return switch (text) {
-                case "push" -> Exchange.PUSH;
-                case "pull" -> Exchange.PULL;
-                case "push-pull" -> Exchange.PUSH_PULL;
+                case "push" -> GossipMode.PUSH;
+                case "pull" -> GossipMode.PULL;
+                case "push-pull" -> GossipMode.PUSH_PULL;
                 default -> throw new TypeConversionException("'" + text + "' is not push, pull or push-pull");
             };
         }

@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code grapevine replay}. */
 @Command(
+        name = "replay",
         description = {
             "Give a recorded node the same inputs again, and compare every effect byte for byte.",
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
@@ -33,13 +34,13 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "  # Make recordings",
-            "  ./grapevine demo --kill 1 --record rec",
+            "  grapevine demo --kill 1 --record rec",
             "  # All of one node",
-            "  ./grapevine replay rec/node-0-*",
+            "  grapevine replay rec/node-0-*",
             "  # To the first failure, with the reasons",
-            "  ./grapevine replay rec/node-0-* --break failed",
+            "  grapevine replay rec/node-0-* --break failed",
             "  # All nodes together, after half a second",
-            "  ./grapevine replay rec --until 500ms"
+            "  grapevine replay rec --until 500ms"
         })
 public final class ReplayCommand implements Callable<Integer> {
     @Parameters(

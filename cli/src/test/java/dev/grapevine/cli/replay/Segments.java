@@ -59,7 +59,7 @@ final class Segments {
             number++;
             if (segment[at + FRAME] != DATAGRAM
                     || number < from
-                    || handled.outcome().effects().length == 0) continue;
+                    || handled.result().effects().length == 0) continue;
             segment[at + FRAME + 20] ^= 4; // kind, time and address stand before the packet
             mend(segment, at);
             Files.write(file, segment);
@@ -91,7 +91,6 @@ final class Segments {
                 firstInput,
                 old.startEpochMillis(),
                 seed,
-                old.redacted(),
                 settings);
     }
 
@@ -100,7 +99,7 @@ final class Segments {
         byte[] segment = Files.readAllBytes(file);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "it", KeyFinder.NONE);
         Entry.Header old = (Entry.Header) decoder.next();
-        ByteBuffer header = new EntryEncoder(false).header(change.apply(old));
+        ByteBuffer header = new EntryEncoder().header(change.apply(old));
         ByteBuffer changed = ByteBuffer.allocate(8 + header.remaining() + segment.length - decoder.offset());
         changed.putLong(EntryEncoder.MAGIC)
                 .put(header)

@@ -54,7 +54,7 @@ class ScenarioCommandTest {
                 "run crash-ten --set nods=5",
                 "run crash-ten --set network.latency.model=teleport",
                 "run crash-ten --set protocol=carrier-pigeon",
-                "run crash-ten --set protocol=serf --set settings.probe=1s",
+                "run crash-ten --set protocol=serf --set settings.probe-interval=1s",
                 "run swarm --set protocol=serf",
                 "run crash-ten --seed seven",
                 "run crash-ten --report /nowhere/at/all.html",
@@ -142,7 +142,7 @@ class ScenarioCommandTest {
     void aBrokenRuleFailsAndIsNamed() throws IOException {
         assertThat(run("run", file(SMALL), "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("BROKEN converged-within", "Again: ./grapevine sim run");
+        assertThat(out.toString()).contains("BROKEN converged-within", "Again: grapevine sim run");
     }
 
     @Test
@@ -159,7 +159,7 @@ class ScenarioCommandTest {
         assertThat(again).contains("--seed 1", "--nodes", "without=");
         // The command that was printed breaks the same rule.
         List<String> words = new ArrayList<>(
-                List.of(again.substring("Again: ./grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
+                List.of(again.substring("Again: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
         words.set(0, "run");
         words.add(1, source);
         words.replaceAll(word -> word.replace("'", ""));

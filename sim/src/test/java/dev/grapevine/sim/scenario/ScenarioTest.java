@@ -3,7 +3,7 @@ package dev.grapevine.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.core.Exchange;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.sim.Draws;
 import dev.grapevine.sim.Latency;
@@ -86,7 +86,7 @@ class ScenarioTest {
                 "clusters = 11 | mine.conf:1: clusters is 11: from 1 to 10",
                 "protocol = carrier-pigeon | mine.conf:1: protocol is \"carrier-pigeon\": one of native",
                 "settings { probes = 1s } | mine.conf:1: unknown key settings.probes",
-                "settings { probe = 0 } | probeNanos must be positive",
+                "settings { probe-interval = 0 } | probeIntervalNanos must be positive",
                 "rumors { exchange = shove } | mine.conf:1: rumors.exchange is \"shove\"",
                 "faults = [{ kind = churn }] | mine.conf:1: faults[0]: churn needs for and every",
                 "network { latency { model = matrix } } | mine.conf:1: network.latency.between must be rows",
@@ -143,16 +143,16 @@ class ScenarioTest {
     @Test
     void everySettingOfMembershipCanBeChanged() throws IOException {
         String source = file("""
-                settings { probe = 250ms, indirect-probes = 1, storm-share = 0.5 }
+                settings { probe-interval = 250ms, indirect-probes = 1, self-preservation-threshold = 0.5 }
                 rumors { exchange = push, fanout = 2 }
                 """);
         Scenario scenario = Scenario.read(source, 1, Map.of());
-        assertThat(scenario.settings.probeNanos()).isEqualTo(250_000_000);
+        assertThat(scenario.settings.probeIntervalNanos()).isEqualTo(250_000_000);
         assertThat(scenario.settings.indirectProbes()).isEqualTo(1);
-        assertThat(scenario.settings.stormShare()).isEqualTo(0.5);
-        assertThat(scenario.settings.gossipNanos())
-                .isEqualTo(MembershipSettings.of(MembershipSettings.Profile.LAN).gossipNanos());
-        assertThat(scenario.rumors.direction()).isEqualTo(Exchange.PUSH);
+        assertThat(scenario.settings.selfPreservationThreshold()).isEqualTo(0.5);
+        assertThat(scenario.settings.gossipIntervalNanos())
+                .isEqualTo(MembershipSettings.of(MembershipSettings.Profile.LAN).gossipIntervalNanos());
+        assertThat(scenario.rumors.mode()).isEqualTo(GossipMode.PUSH);
         assertThat(scenario.rumors.fanout()).isEqualTo(2);
     }
 

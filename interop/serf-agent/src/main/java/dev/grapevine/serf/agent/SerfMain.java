@@ -30,7 +30,7 @@ public final class SerfMain {
      * @param environment for {@code SERF_RPC_ADDR} and {@code SERF_RPC_AUTH}
      * @return the real program's exit code: 0 done, 1 failed or wrong usage, 127 no such command
      */
-    static int run(PrintWriter out, PrintWriter err, Map<String, String> environment, List<String> args) {
+    public static int run(PrintWriter out, PrintWriter err, Map<String, String> environment, List<String> args) {
         boolean version = args.contains("-v") || args.contains("-version") || args.contains("--version");
         int at = 0;
         while (at < args.size() && args.get(at).startsWith("-")) at++;
