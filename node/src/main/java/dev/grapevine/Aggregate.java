@@ -19,9 +19,9 @@ import java.util.function.Consumer;
 public final class Aggregate {
     private final String name;
     private final Driver driver;
-    private final Listeners listeners;
+    private final ListenerRegistry listeners;
 
-    Aggregate(String name, Driver driver, Listeners listeners) {
+    Aggregate(String name, Driver driver, ListenerRegistry listeners) {
         this.name = name;
         this.driver = driver;
         this.listeners = listeners;
@@ -38,17 +38,17 @@ public final class Aggregate {
      * @param value must be finite
      */
     public CompletableFuture<Void> contribute(double value) {
-        return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(done -> {});
+        return driver.command(new AggregateCommand.Contribute(name, value)).thenAccept(result -> {});
     }
 
     /** Removes this node's value. */
     public CompletableFuture<Void> withdraw() {
-        return driver.command(new AggregateCommand.Withdraw(name)).thenAccept(done -> {});
+        return driver.command(new AggregateCommand.Withdraw(name)).thenAccept(result -> {});
     }
 
     /**
      * Returns the latest result. Until the first epoch completes, this is an intermediate result with {@code epoch} 1
-     * and few {@code cycles}. Fails with {@link RefusedException} if this node knows of no contribution.
+     * and few {@code cycles}. Fails with {@link dev.grapevine.core.RejectedException} if this node knows of no contribution.
      */
     public CompletableFuture<AggregateResult> read() {
         return driver.command(new AggregateCommand.Read(name), AggregateResult.class::cast);

@@ -23,93 +23,93 @@ final class FlightEvents {
     private FlightEvents() {}
 
     /** A member's status changed. */
-    @Name("dev.grapevine.Verdict")
-    @Label("Verdict on a Member")
+    @Name("dev.grapevine.MemberStatusChange")
+    @Label("Member Status Change")
     @Description("A member is suspected, failed, refuted a suspicion, left, restarted or returned")
     @Category("Grapevine")
     @StackTrace(false)
-    static final class Verdict extends jdk.jfr.Event {
+    static final class MemberStatusChange extends jdk.jfr.Event {
         @Label("Node")
         String node = "";
 
         @Label("Member")
         String member = "";
 
-        @Label("Verdict")
-        String verdict = "";
+        @Label("Change")
+        String change = "";
 
         @Label("Reason")
         String reason = "";
 
         @Label("Source")
-        @Description("The member that reached the verdict")
+        @Description("The member that reported the change")
         String source = "";
     }
 
     /** The process was paused. */
     @Name("dev.grapevine.Pause")
-    @Label("Pause of the Process")
-    @Description("The node did not run for a while, so it doubts its own verdicts")
+    @Label("Process Pause")
+    @Description("The node did not run for a while, so it distrusts its own failure detector")
     @Category("Grapevine")
     @StackTrace(false)
     static final class Pause extends jdk.jfr.Event {
         @Label("Node")
         String node = "";
 
-        @Label("Lost Time")
+        @Label("Pause Time")
         @Timespan(Timespan.NANOSECONDS)
-        long lost;
+        long pauseTime;
     }
 
     /** The node became isolated, or its isolation ended. */
     @Name("dev.grapevine.Isolation")
-    @Label("Isolation of the Node")
-    @Description("Nobody answers, or somebody answers again")
+    @Label("Node Isolation")
+    @Description("The node stopped or resumed receiving packets from its peers")
     @Category("Grapevine")
     @StackTrace(false)
     static final class Isolation extends jdk.jfr.Event {
         @Label("Node")
         String node = "";
 
-        @Label("Over")
-        boolean over;
+        @Label("Ended")
+        boolean ended;
 
         @Label("Silence")
         @Timespan(Timespan.NANOSECONDS)
-        long silence;
+        long silenceTime;
     }
 
-    static void happened(String node, Event event) {
+    static void record(String node, Event event) {
         if (!FlightRecorder.isInitialized()) return; // avoids initializing JFR in processes that do not use it
         switch (event) {
             case MemberChanged change
             when change.kind() != Kind.JOINED && change.kind() != Kind.UPDATED -> {
-                Verdict verdict = new Verdict();
-                if (!verdict.shouldCommit()) return;
-                verdict.node = node;
-                verdict.member = change.member().name();
-                verdict.verdict = change.kind().name().toLowerCase(Locale.ROOT);
-                verdict.reason = change.evidence().reason();
-                verdict.source = change.evidence().source();
-                verdict.commit();
+                MemberStatusChange recorded = new MemberStatusChange();
+                if (!recorded.shouldCommit()) return;
+                recorded.node = node;
+                recorded.member = change.member().name();
+                recorded.change = change.kind().name().toLowerCase(Locale.ROOT);
+                recorded.reason = change.evidence().reason();
+                recorded.source = change.evidence().source();
+                recorded.commit();
             }
             case Paused paused -> {
                 Pause pause = new Pause();
                 pause.node = node;
-                pause.lost = paused.pauseNanos();
+                pause.pauseTime = paused.pauseNanos();
                 pause.commit();
             }
-            case Isolated cut -> isolation(node, false, cut.silentNanos());
-            case Rejoined again -> isolation(node, true, again.silentNanos());
+            case Isolated isolated -> isolation(node, false, isolated.silentNanos());
+            case Rejoined rejoined -> isolation(node, true, rejoined.silentNanos());
             default -> {}
         }
     }
 
-    private static void isolation(String node, boolean over, long silentNanos) {
+    private static void isolation(String node, boolean ended, long silentNanos) {
         Isolation isolation = new Isolation();
         isolation.node = node;
-        isolation.over = over;
-        isolation.silence = silentNanos;
+        isolation.ended = ended;
+        isolation.silenceTime = silentNanos;
         isolation.commit();
     }
 }

@@ -1,5 +1,34 @@
 package dev.grapevine;
 
+import java.util.random.RandomGeneratorFactory;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.function.Function;
+import java.util.concurrent.Executor;
+import java.util.Objects;
+import java.util.Base64;
+import java.nio.file.Path;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import dev.grapevine.wire.KeyRing;
+import dev.grapevine.state.StateReplica;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.AdvertisedHost;
+import dev.grapevine.runtime.AddressSelector;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.recorder.Recorder;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.core.Machine;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Effect;
 import dev.grapevine.coordinates.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
@@ -48,25 +77,32 @@ import org.slf4j.LoggerFactory;
  *     b.awaitMembers(2, Duration.ofSeconds(5));
  *     a.gossip("Secret Code: 1234");
  * }
- * }</pre> <p>Thread-safe. Application code never runs on the event loop. Listeners are called one at a time and in order; they may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future fails with {@link RefusedException} if the node rejects the operation, with {@link IllegalArgumentException} if an argument exceeds a documented limit, and with {@link java.util.concurrent.RejectedExecutionException} if the node is closed or its command queue is full. <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a shutdown hook, to leave the cluster gracefully.
+ * }</pre>
+ *
+ * <p>Thread-safe. Application code never runs on the event loop. Listeners are called one at a time and in order; they
+ * may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future
+ * fails with {@link RejectedException} if the node rejects the operation, with {@link IllegalArgumentException} if an
+ * argument exceeds a documented limit, and with {@link java.util.concurrent.RejectedExecutionException} if the node is
+ * closed or its command queue is full.
+ *
+ * <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a
+ * shutdown hook, to leave the cluster gracefully.
  */
 public final class Grapevine implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
-    private static final long GOODBYE_MILLIS = 2_000;
+    private static final long LEAVE_TIMEOUT_MILLIS = 2_000;
 
     private final String name;
     private final NodeMachine machine; // read only on the event loop, or after it has stopped
     private final Driver driver;
-    private final Watch watch;
-    private final Resources resources;
-    private final Listeners listeners;
-    private final Replica replica;
-    private final Handlers handlers;
-    private final Rings rings;
+    private final EventRouter router;
+    private final NodeResources resources;
+    private final ListenerRegistry listeners;
+    private final ReplicatedState state; private final Rpc rpc; private final RingHandoff rings;
     private final AtomicBoolean closing = new AtomicBoolean();
-    private @Nullable CompletableFuture<Void> leaving; // guarded by listeners
-    private @Nullable Services services; // guarded by listeners
-    private List<String> seeds = List.of(); // not joined yet; guarded by listeners
+    private @Nullable CompletableFuture<Void> leaveFuture; // guarded by listeners
+    private @Nullable ServiceRegistry services; // guarded by listeners
+    private List<String> pendingSeeds = List.of(); // not joined yet; guarded by listeners
     private volatile Snapshot snapshot = new Snapshot(-1, List.of());
 
     /** The member list, sorted by name, and its version. */
@@ -76,25 +112,25 @@ public final class Grapevine implements AutoCloseable {
             String name,
             NodeMachine machine,
             Driver driver,
-            Watch watch,
-            Resources resources,
-            Listeners listeners,
+            EventRouter router,
+            NodeResources resources,
+            ListenerRegistry listeners,
             boolean inspectable) {
         this.name = name;
         this.machine = machine;
         this.driver = driver;
-        this.watch = watch;
+        this.router = router;
         this.resources = resources;
         this.listeners = listeners;
-        this.replica = new Replica(name, driver, machine::state, listeners);
-        Lanes lanes = new Lanes(driver.work());
-        this.rings = new Rings(this, driver, lanes);
-        this.handlers = new Handlers(driver, rings);
-        Inspections inspections = new Inspections(this, driver, lanes, inspectable);
-        watch.onOwnEvent(event -> {
-            if (event instanceof RequestReceived called) handlers.called(called);
-            else if (event instanceof InspectionRequested question) inspections.asked(question);
-            else rings.happened(event);
+        this.state = new ReplicatedState(new Replica(name, driver, machine::state, listeners), resources.store());
+        KeyedExecutor executor = new KeyedExecutor(driver.executor());
+        this.rings = new RingHandoff(this, driver, executor);
+        RpcDispatcher handlers = new RpcDispatcher(driver, rings); this.rpc = new Rpc(handlers, driver, this::ring);
+        InspectionHandler inspections = new InspectionHandler(this, driver, executor, inspectable);
+        router.setInternalHandler(event -> {
+            if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
+            else if (event instanceof InspectionRequested request) inspections.onRequest(request);
+            else rings.enqueue(event);
         });
         driver.closed()
                 .thenRun(resources::release); // covers every way of stopping, including the end of a shared event loop
@@ -108,7 +144,7 @@ public final class Grapevine implements AutoCloseable {
      * @throws java.io.UncheckedIOException if no socket can be bound
      */
     public static Grapevine start(String name, String... seeds) {
-        return named(name).seeds(seeds).start();
+        return builder(name).seeds(seeds).start();
     }
 
     /**
@@ -116,21 +152,21 @@ public final class Grapevine implements AutoCloseable {
      *
      * @param name unique in the cluster, 1 to 128 bytes of UTF-8
      */
-    public static Builder named(String name) {
+    public static Builder builder(String name) {
         return new Builder(name);
     }
 
-    void willJoin(List<String> seeds) {
+    void setPendingSeeds(List<String> seeds) {
         synchronized (listeners) {
-            this.seeds = List.copyOf(seeds);
+            this.pendingSeeds = List.copyOf(seeds);
         }
     }
 
     /** Called last during startup, so that the application can register its handlers before peers know the node. */
     void joinSeeds() {
         synchronized (listeners) {
-            if (!seeds.isEmpty()) driver.command(new MemberCommand.Join(seeds));
-            seeds = List.of();
+            if (!pendingSeeds.isEmpty()) driver.command(new MemberCommand.Join(pendingSeeds));
+            pendingSeeds = List.of();
         }
     }
 
@@ -159,12 +195,12 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns a version number that changes whenever {@link #members} does. */
     long version() {
-        return watch.version();
+        return router.version();
     }
 
     Snapshot snapshot() {
-        Snapshot known = snapshot;
-        if (known.version() == watch.version()) return known;
+        Snapshot cached = snapshot;
+        if (cached.version() == router.version()) return cached;
         Snapshot now = driver.read(() -> new Snapshot(
                 machine.membership().version(),
                 new ArrayList<>(machine.membership().members())));
@@ -176,51 +212,50 @@ public final class Grapevine implements AutoCloseable {
 
     /** Returns the member with this name; empty if it is unknown. */
     public Optional<Member> member(String name) {
-        return members().stream().filter(each -> each.name().equals(name)).findFirst();
+        return members().stream().filter(member -> member.name().equals(name)).findFirst();
     }
 
     /** Returns the number of alive or suspect members, including this node. Does not block. */
     public int liveMembers() {
-        return watch.live();
+        return router.live();
     }
 
     /**
      * Blocks until at least {@code count} members are live, including this node.
      *
-     * @throws AwaitException on timeout or interrupt; the interrupt flag is preserved
+     * @throws ClusterTimeoutException on timeout or interrupt; the interrupt flag is preserved
      */
     public void awaitMembers(int count, Duration timeout) {
-        if (!waitFor(() -> watch.live() >= count, timeout)) {
-            throw new AwaitException(name + " waited " + timeout.toMillis() + " ms for " + count + " members and knows "
-                    + watch.live() + " alive"
-                    + problem().map(problem -> ": " + problem).orElse(""));
+        if (!waitFor(() -> router.live() >= count, timeout)) {
+            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for " + count + " live members; it sees " + router.live()
+                    + nameConflict().map(conflict -> ": " + conflict).orElse(""));
         }
     }
 
     /** Returns a description of the name conflict that keeps this node out of the cluster; empty if there is none. */
-    public Optional<String> problem() {
+    public Optional<String> nameConflict() {
         return driver.read(() -> Optional.ofNullable(machine.membership().conflictingMember())
-                .map(holder -> "the node at " + holder.address() + " has the same name and keeps it"));
+                .map(holder -> "the name " + name + " is already in use by the node at " + holder.address()));
     }
 
     /**
      * Blocks until the member list satisfies a condition.
      *
-     * @param wanted evaluated against {@link #members} after each change
-     * @throws AwaitException on timeout or interrupt; the interrupt flag is preserved
+     * @param condition evaluated against {@link #members} after each change
+     * @throws ClusterTimeoutException on timeout or interrupt; the interrupt flag is preserved
      */
-    public void await(Predicate<? super List<Member>> wanted, Duration timeout) {
-        if (!waitFor(() -> wanted.test(members()), timeout)) {
-            throw new AwaitException(name + " waited " + timeout.toMillis() + " ms in vain; it knows " + members());
+    public void awaitMembers(Predicate<? super List<Member>> condition, Duration timeout) {
+        if (!waitFor(() -> condition.test(members()), timeout)) {
+            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for the condition; members: " + members());
         }
     }
 
     private boolean waitFor(BooleanSupplier condition, Duration timeout) {
         try {
             return driver.await(condition, timeout);
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new AwaitException(name + " was interrupted while it waited for members");
+            throw new ClusterTimeoutException(name + " was interrupted while waiting for members");
         }
     }
 
@@ -229,12 +264,12 @@ public final class Grapevine implements AutoCloseable {
      * rumors and retained topic messages. Use it as a readiness check after startup. It completes at once on a node
      * without seeds; a node with seeds must first contact another member.
      *
-     * @param timeout after which the future fails with a {@link RefusedException} that names what is missing
+     * @param timeout after which the future fails with a {@link RejectedException} that names what is missing
      */
-    public CompletableFuture<Void> awaitCaughtUp(Duration timeout) {
+    public CompletableFuture<Void> initialSync(Duration timeout) {
         joinSeeds(); // otherwise a node that is still starting looks like one without seeds
         return driver.command(new InitialSync.Await(TimeUnit.NANOSECONDS.convert(timeout)))
-                .thenAccept(done -> {});
+                .thenAccept(result -> {});
     }
 
     /** Spreads a UTF-8 string as a rumor; see {@link #gossip(byte[])}. */
@@ -254,52 +289,25 @@ public final class Grapevine implements AutoCloseable {
         return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
     }
 
-    /** Facts about nodes. Each node writes only its own. */
-    public Facts facts() {
-        return new Facts(replica);
-    }
 
-    /** A map that any node may write. It keeps concurrent values side by side. */
-    public SharedMap shared(String map) {
-        return new SharedMap(replica, map);
-    }
 
-    /** A map that any node may write. The last writer wins. */
-    public LatestMap latest(String map) {
-        return new LatestMap(replica, map);
-    }
 
-    /** A counter that any node may change. */
-    public SharedCounter counter(String counter) {
-        return new SharedCounter(replica, counter);
-    }
 
-    /** A set that any node may change. */
-    public SharedSet set(String set) {
-        return new SharedSet(replica, set);
-    }
 
     /** Returns the service registry. */
-    public Services services() {
+    public ServiceRegistry services() {
         synchronized (listeners) {
-            if (services == null) services = new Services(this, driver);
+            if (services == null) services = new ServiceRegistry(this, driver);
             return services;
         }
     }
 
     /** Returns the replicated state: CRDT maps, sets and counters, and per-node state. */
-    public State state() {
-        return new State(replica, this::stored);
-    }
+    public ReplicatedState state() { return state; }
 
-    /** Completes once all earlier changes with a completed future are on disk. */
-    private CompletableFuture<Void> stored() {
-        NodeStore kept = resources.store();
-        if (kept == null)
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException(name + " has no directory, so nothing of it is stored"));
-        return driver.adopt(kept.flush());
-    }
+/** Returns the RPC API: requests to one member, or to the owner of a key. */
+public Rpc rpc() { return rpc; }
+
 
     /**
      * Returns the evidence for a member's current status, oldest first: which probes were sent, by whom, and their
@@ -351,9 +359,9 @@ public final class Grapevine implements AutoCloseable {
      * @return fails with {@link IllegalArgumentException} if a seed is malformed; the valid seeds are still used
      */
     public CompletableFuture<Void> join(String... seeds) {
-        List<String> good = new ArrayList<>();
-        IllegalArgumentException malformed = Seeds.parseAll(seeds, good);
-        CompletableFuture<Void> joined = done(new MemberCommand.Join(good));
+        List<String> valid = new ArrayList<>();
+        IllegalArgumentException malformed = SeedParser.parseAll(seeds, valid);
+        CompletableFuture<Void> joined = execute(new MemberCommand.Join(valid));
         return malformed == null ? joined : CompletableFuture.failedFuture(malformed);
     }
 
@@ -364,34 +372,22 @@ public final class Grapevine implements AutoCloseable {
      *     is not a valid {@link Ring} weight
      */
     public CompletableFuture<Void> setTags(Map<String, String> tags) {
-        return done(new MemberCommand.SetTags(Participants.ownTags(tags)));
+        return execute(new MemberCommand.SetTags(RingMembers.validateTags(tags)));
     }
 
     /** Changes this node's advertised address, for example after a port mapping changed. */
     public CompletableFuture<Void> setAdvertised(Address address) {
-        return done(new MemberCommand.SetAddress(address));
+        return execute(new MemberCommand.SetAddress(address));
     }
 
-    /**
-     * Also accepts packets sealed with this key of 32 bytes. This is the first step of a key rotation, on every node.
-     */
-    public CompletableFuture<Void> addKey(byte[] key) {
-        return done(new NodeCommand.InstallKey(key.clone()));
-    }
 
-    /** Seals with this key from now on. This is the second step, once every node has the key. */
-    public CompletableFuture<Void> useKey(byte[] key) {
-        return done(new NodeCommand.UseKey(key.clone()));
-    }
 
-    /** Forgets a key. This is the last step, once no node seals with it. */
-    public CompletableFuture<Void> removeKey(byte[] key) {
-        return done(new NodeCommand.RemoveKey(key.clone()));
-    }
+/** Returns the encryption keys, for rotating them without downtime. */
+public Keyring keyring() { return new Keyring(driver); }
 
     /** Removes a failed member from the member list of every node, without waiting for it to be reaped. */
-    public CompletableFuture<Void> forget(String member) {
-        return done(new MemberCommand.ForceLeave(member));
+    public CompletableFuture<Void> forceLeave(String member) {
+        return execute(new MemberCommand.ForceLeave(member));
     }
 
     /**
@@ -402,10 +398,10 @@ public final class Grapevine implements AutoCloseable {
      */
     public CompletableFuture<Void> leave() {
         synchronized (listeners) {
-            CompletableFuture<Void> begun = leaving;
-            if (begun == null || begun.isCompletedExceptionally())
-                leaving = begun = rings.handOver().thenCompose(nothing -> done(new MemberCommand.Leave()));
-            return begun.copy();
+            CompletableFuture<Void> future = leaveFuture;
+            if (future == null || future.isCompletedExceptionally())
+                leaveFuture = future = rings.handOff().thenCompose(result -> execute(new MemberCommand.Leave()));
+            return future.copy();
         }
     }
 
@@ -430,73 +426,14 @@ public final class Grapevine implements AutoCloseable {
         return new Query(driver, name, new byte[0], Map.of(), Duration.ZERO);
     }
 
-    /** Calls one member and waits up to 5 s for its answer; see {@link #ask(String, String, byte[], Duration)}. */
-    public CompletableFuture<Query.Answer> ask(String member, String handler, byte[] bytes) {
-        return ask(member, handler, bytes, Duration.ofSeconds(5));
-    }
 
-    /** Calls one member with a text; see {@link #ask(String, String, byte[])}. */
-    public CompletableFuture<Query.Answer> ask(String member, String handler, String text) {
-        return ask(member, handler, text.getBytes(StandardCharsets.UTF_8));
-    }
 
-    /**
-     * Calls a handler of one member. This node's calls to one member arrive in order, each at most once.
-     *
-     * @param handler the name given to {@link #onCall} at that member, 1 to 128 bytes of UTF-8
-     * @param bytes up to 16 MiB
-     * @param timeout up to an hour
-     * @return the answer. Fails with {@link CallException}, which has the reason, if there is none; otherwise like all
-     *     futures here
-     */
-    public CompletableFuture<Query.Answer> ask(String member, String handler, byte[] bytes, Duration timeout) {
-        return handlers.call(member, handler, "", bytes, timeout);
-    }
 
-    /** Calls a handler of one member with a text; see {@link #ask(String, String, byte[], Duration)}. */
-    public CompletableFuture<Query.Answer> ask(String member, String handler, String text, Duration timeout) {
-        return ask(member, handler, text.getBytes(StandardCharsets.UTF_8), timeout);
-    }
 
-    /**
-     * Sends a message to one member and waits up to 5 s.
-     *
-     * @return completes when the member's handler has returned; fails like {@link #ask(String, String, byte[])}
-     */
-    public CompletableFuture<Void> send(String member, String handler, byte[] bytes) {
-        return ask(member, handler, bytes).thenAccept(answer -> {});
-    }
 
-    /** Sends a message with another timeout, up to an hour; see {@link #send(String, String, byte[])}. */
-    public CompletableFuture<Void> send(String member, String handler, byte[] bytes, Duration timeout) {
-        return ask(member, handler, bytes, timeout).thenAccept(answer -> {});
-    }
 
-    /** Sends a text with another timeout, up to an hour; see {@link #send(String, String, byte[])}. */
-    public CompletableFuture<Void> send(String member, String handler, String text, Duration timeout) {
-        return send(member, handler, text.getBytes(StandardCharsets.UTF_8), timeout);
-    }
 
-    /** Sends a text to one member; see {@link #send(String, String, byte[])}. */
-    public CompletableFuture<Void> send(String member, String handler, String text) {
-        return send(member, handler, text.getBytes(StandardCharsets.UTF_8));
-    }
 
-    /**
-     * Adds a handler for calls and messages from other members. The handler may block: the calls of one member run one
-     * after another, and those of different members in parallel. If the handler returns without an answer, the answer
-     * is empty. If it throws, the caller receives the error.
-     *
-     * <pre>{@code
-     * node.onCall("price", call -> call.answer(prices.get(call.text())));
-     * other.ask(node.name(), "price", "apple").thenAccept(price -> print(price.text()));
-     * }</pre>
-     *
-     * @throws IllegalStateException if there is a handler with that name
-     */
-    public Subscription onCall(String handler, Consumer<? super Call> listener) {
-        return handlers.handle(handler, listener);
-    }
 
     /**
      * Returns the ring with this name, which shards keys across the members. The first call creates it.
@@ -504,71 +441,36 @@ public final class Grapevine implements AutoCloseable {
      * @throws IllegalStateException with a {@link Builder#partialView}, since a ring needs the full member list
      */
     public Ring ring(String name) {
-        if (name.isEmpty()) throw new IllegalArgumentException("a ring needs a name");
+        if (name.isEmpty()) throw new IllegalArgumentException("ring name must not be empty");
         if (machine.membership().hasPartialView())
-            throw new IllegalStateException("a ring needs to know all members, and a partial view has only some");
+            throw new IllegalStateException("rings need the full member list and cannot be used with partialView");
         return rings.ring(name);
     }
 
-    /** Asks the owner of a key and waits up to 10 s; see {@link #askOwner(String, String, byte[], Duration)}. */
-    public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes) {
-        return askOwner(ring, key, bytes, Duration.ofSeconds(10));
-    }
 
-    /** Asks the owner of a key with a text; see {@link #askOwner(String, String, byte[], Duration)}. */
-    public CompletableFuture<Query.Answer> askOwner(String ring, String key, String text) {
-        return askOwner(ring, key, text.getBytes(StandardCharsets.UTF_8));
-    }
 
-    /** Asks the owner of a key with a text; see {@link #askOwner(String, String, byte[], Duration)}. */
-    public CompletableFuture<Query.Answer> askOwner(String ring, String key, String text, Duration timeout) {
-        return askOwner(ring, key, text.getBytes(StandardCharsets.UTF_8), timeout);
-    }
 
-    /**
-     * Calls the owner of a key, and the next owner if that member goes or gives up the key. A member that goes may have
-     * handled the call before.
-     *
-     * @param ring the name of a {@link #ring}, and of the handler that all its members add with {@link #onCall}. A
-     *     member that has the ring itself only handles calls for keys that it {@link Ring#owns}
-     * @param key 1 to 1024 bytes of UTF-8; the handler receives it as {@link Call#key}
-     * @param bytes up to 16 MiB
-     * @param timeout for all attempts together, up to an hour
-     * @return the answer; fails like {@link #ask(String, String, byte[], Duration)}
-     */
-    public CompletableFuture<Query.Answer> askOwner(String ring, String key, byte[] bytes, Duration timeout) {
-        if (key.isEmpty()) throw new IllegalArgumentException("a key must not be empty");
-        // The owner would receive another key.
-        if (!Wire.isValidUnicode(key))
-            throw new IllegalArgumentException(
-                    "a key is Unicode text: half of a surrogate pair stands alone in this one");
-        if (!timeout.isPositive())
-            return CompletableFuture.failedFuture(
-                    new RejectedException("a call waits for more than 0, not " + timeout));
-        long nanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), Long.MAX_VALUE / 2); // the call refuses that much
-        return handlers.callOwner(ring(ring), key, bytes.clone(), driver.nowNanos() + nanos);
-    }
 
     /** Adds a listener for queries with this name. */
-    public Subscription onQuery(String name, Consumer<? super Query.Question> listener) {
-        return onQuery(question -> {
-            if (question.name().equals(name)) listener.accept(question);
+    public Subscription onQuery(String name, Consumer<? super Query.Request> listener) {
+        return onQuery(request -> {
+            if (request.name().equals(name)) listener.accept(request);
         });
     }
 
     /** Adds a listener for all queries. */
-    public Subscription onQuery(Consumer<? super Query.Question> listener) {
+    public Subscription onQuery(Consumer<? super Query.Request> listener) {
         return listen(event -> {
-            if (event instanceof QueryReceived asked) listener.accept(new Query.Question(asked, driver));
+            if (event instanceof QueryReceived received) listener.accept(new Query.Request(received, driver));
         });
     }
 
     /**
      * Estimates the round-trip time between any two members from their Vivaldi network coordinates, which are
-     * piggybacked on probes. Fails with {@link RefusedException} if a member is unknown or has no coordinate.
+     * piggybacked on probes. Fails with {@link RejectedException} if a member is unknown or has no coordinate.
      */
-    public CompletableFuture<Duration> rtt(String one, String other) {
-        return driver.command(new CoordinateCommand.RoundTrip(one, other))
+    public CompletableFuture<Duration> rtt(String from, String to) {
+        return driver.command(new CoordinateCommand.RoundTrip(from, to))
                 .thenApply(nanos -> Duration.ofNanos((Long) nanos));
     }
 
@@ -576,11 +478,11 @@ public final class Grapevine implements AutoCloseable {
      * Returns a snapshot of the node's counters and gauges by name, such as {@code udp_packets_out}, {@code
      * members_failed} and {@code local_health}. Intended to be polled by a metrics library.
      */
-    public Map<String, Long> counters() {
-        Map<String, Long> all = driver.counters();
+    public Map<String, Long> metrics() {
+        Map<String, Long> metrics = driver.metrics();
         return driver.read(() -> {
-            Counts.node(machine, all);
-            return all;
+            NodeMetrics.collect(machine, metrics);
+            return metrics;
         });
     }
 
@@ -604,13 +506,13 @@ public final class Grapevine implements AutoCloseable {
         return closing.get() || driver.closed().isDone();
     }
 
-    private CompletableFuture<Void> done(Command command) {
-        return driver.command(command).thenAccept(nothing -> {});
+    private CompletableFuture<Void> execute(Command command) {
+        return driver.command(command).thenAccept(result -> {});
     }
 
     /**
      * Leaves the cluster gracefully (see {@link #leave}) and releases the ports. Blocks for a few gossip rounds, at
-     * most four seconds, plus up to a minute while {@link Ring#onLoss} listeners are running. Events published earlier
+     * most four seconds, plus up to a minute while {@link Ring#onRevoked} listeners are running. Events published earlier
      * are still delivered. Concurrent callers block too.
      *
      * <p>When called from a ring listener or a {@link Rpc#requestOwner} handler, it returns immediately and the node
@@ -620,21 +522,21 @@ public final class Grapevine implements AutoCloseable {
     public void close() {
         boolean isFirst = !closing.getAndSet(true);
         if (rings.waitsForThisThread()) {
-            if (isFirst) driver.work().execute(this::leaveAndStop);
+            if (isFirst) driver.executor().execute(this::leaveAndStop);
             return;
         }
         if (isFirst || !driver.closed().isDone()) leaveAndStop();
-        if (isFirst) resources.checkStored();
+        if (isFirst) resources.throwIfCloseFailed();
     }
 
     private void leaveAndStop() {
         try {
-            rings.handOver().get();
-            leave().get(GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException stop) {
+            rings.handOff().get();
+            leave().get(LEAVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException failed) {
-            LOG.info("{} is closed without its good-bye: {}", name, failed.toString());
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.info("{} closed without a graceful leave: {}", name, e.toString());
         }
         stop();
     }
@@ -654,4 +556,292 @@ public final class Grapevine implements AutoCloseable {
     public String toString() {
         return name + "@" + address();
     }
+
+/** Configures and starts a node. The defaults suit a single data center. Not thread-safe. */
+public static final class Builder {
+private static final int DEFAULT_PORT = 7946;
+
+private final NodeConfig config;
+
+private Builder(String name) { config = new NodeConfig(name); }
+
+    /**
+     * Sets the cluster name; the default is {@code default}. Packets from other clusters are dropped before they are
+     * decoded.
+     */
+    public Builder cluster(String cluster) {
+        if (cluster.isBlank()) throw new IllegalArgumentException("cluster must not be blank");
+        config.cluster = cluster;
+        return this;
+    }
+
+    /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
+    public Builder profile(Profile profile) {
+        config.profile = profile;
+        return this;
+    }
+
+    /**
+     * Sets the failure detector's probe interval; the default comes from the profile (LAN: 1 s). A longer interval
+     * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
+     */
+    public Builder probeInterval(Duration interval) {
+        config.probeInterval = positive("probeInterval", interval);
+        return this;
+    }
+
+    /**
+     * Sets how long a suspect has to refute before it is declared failed, in a cluster of ten; the timeout grows with
+     * the cluster size. The default comes from the profile (LAN: 400 ms). A longer timeout tolerates longer pauses and
+     * detects crashes later.
+     */
+    public Builder suspicionTimeout(Duration duration) {
+        config.suspicionTimeout = positive("suspicionTimeout", duration);
+        return this;
+    }
+
+    /**
+     * Enables the phi accrual failure detector (Hayashibara et al., 2004), which adapts the time until a suspicion to
+     * the delays observed for each member. Without it, a member has half a {@link #probeInterval} to respond.
+     *
+     * @param threshold {@code > 0}, typically 8; the time until a suspicion is proportional to it
+     */
+    public Builder phiAccrual(double threshold) {
+        if (!(threshold > 0)) throw new IllegalArgumentException("phiAccrual threshold must be positive: " + threshold);
+        config.phiThreshold = threshold;
+        return this;
+    }
+
+    private static Duration positive(String setting, Duration duration) {
+        if (!duration.isPositive()) throw new IllegalArgumentException(setting + " must be positive: " + duration);
+        return duration;
+    }
+
+    /**
+     * Sets how long a failed member stays in the member list; the default is three days. It is then reaped together
+     * with its state, and an event reports config. The shortest setting in the cluster applies.
+     */
+    public Builder reapFailedAfter(Duration duration) {
+        config.reapFailedAfter = positive("reapFailedAfter", duration);
+        return this;
+    }
+
+    /**
+     * Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the
+     * cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full member
+     * list are rejected.
+     */
+    public Builder partialView() {
+        config.partialView = true;
+        return this;
+    }
+
+    /**
+     * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
+     * port.
+     *
+     * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
+     * @throws IllegalArgumentException if it is not an IP literal
+     */
+    public Builder bind(String address) {
+        config.bind = NodeLauncher.parseBindAddress(address, DEFAULT_PORT);
+        return this;
+    }
+
+    /**
+     * Sets the address advertised to other members, if it differs from the bind address. A node bound to the wildcard
+     * address starts by advertising a private address, preferably on the interface of the default route, and switches
+     * to the address that a peer observes.
+     *
+     * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
+     *     re-resolved periodically; the default port is the bound port
+     * @throws IllegalArgumentException if it is none of these
+     */
+    public Builder advertise(String address) {
+        String error = Address.parse(address, 0) == null ? SeedParser.validate(address) : null;
+        if (error != null) throw new IllegalArgumentException("invalid advertise address \"" + address + "\": " + error);
+        config.advertised = address;
+        return this;
+    }
+
+    /**
+     * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
+     * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
+     *
+     * @throws IllegalArgumentException if a seed is malformed or empty
+     */
+    public Builder seeds(String... seeds) {
+        for (String seed : seeds)
+            config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
+        return this;
+    }
+
+    /**
+     * Sets this node's tags, which are visible to all members.
+     *
+     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
+     *     is not a valid {@link Ring} weight
+     */
+    public Builder tags(Map<String, String> tags) {
+        config.tags = RingMembers.validateTags(tags);
+        return this;
+    }
+
+    /**
+     * Encrypts all traffic with AES-256-GCM. All nodes of a cluster need the same key.
+     *
+     * @param key 32 bytes
+     */
+    public Builder encryptionKey(byte[] key) {
+        config.keys = KeyRing.of(key);
+        return this;
+    }
+
+    /**
+     * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
+     *
+     * @param base64 32 bytes in Base64
+     * @throws IllegalArgumentException if it is invalid; the message does not include the key
+     */
+    public Builder encryptionKey(String base64) {
+        Objects.requireNonNull(base64, "encryptionKey must not be null");
+        byte[] key;
+        try {
+            key = Base64.getDecoder().decode(base64.strip());
+        } catch (IllegalArgumentException e) {
+            key = new byte[0];
+        }
+        if (key.length != 32)
+            throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
+                    + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
+        return encryptionKey(key);
+    }
+
+    /**
+     * Allows unencrypted traffic on a non-loopback address, where anyone on the network can read and forge packets.
+     * Without this, such a node fails to start unless it has an encryption key.
+     */
+    public Builder allowPlaintext() {
+        config.allowPlaintext = true;
+        return this;
+    }
+
+    /**
+     * Persists the node's generation, peer addresses and replicated state in this directory, across restarts. By
+     * default nothing is persisted. Each node needs its own directory.
+     */
+    public Builder dataDirectory(Path directory) {
+        config.dataDirectory = directory;
+        return this;
+    }
+
+    /**
+     * Sets the maximum delay between a write and its fsync in the {@link #dataDirectory}; the default is one second. Zero
+     * syncs every batch of writes at once. This bounds what a power failure can lose; a process crash loses nothing
+     * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
+     */
+    public Builder fsyncInterval(Duration interval) {
+        config.fsyncInterval = interval;
+        return this;
+    }
+
+    /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
+    public Builder gossipMode(GossipMode mode) {
+        config.gossipMode = mode;
+        return this;
+    }
+
+    /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
+    public Builder fanout(int fanout) {
+        config.fanout = fanout;
+        return this;
+    }
+
+    /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
+    public Builder gossipInterval(Duration interval) {
+        config.gossipInterval = positive("gossipInterval", interval);
+        return this;
+    }
+
+    /**
+     * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
+     * may block or run tasks on the calling thread.
+     */
+    public Builder executor(Executor executor) {
+        config.executor = executor;
+        return this;
+    }
+
+    /**
+     * Limits the memory for topic messages retained for retransmission; the default is 32 MiB.
+     *
+     * @throws IllegalArgumentException if less than 2 MiB
+     */
+    public Builder topicBufferBytes(long bytes) {
+        config.protocols = config.protocols.withTopicBufferBytes(bytes);
+        return this;
+    }
+
+    /**
+     * Limits the average bandwidth of state replication; the default is 1 MiB per second. Small and recent entries have
+     * priority.
+     *
+     * @throws IllegalArgumentException if less than 1024
+     */
+    public Builder stateBytesPerSecond(long bytes) {
+        config.protocols = config.protocols.withStateBytesPerSecond(bytes);
+        return this;
+    }
+
+    /**
+     * Rejects inspection requests from tools such as {@code grapevine members --addr}. By default the node responds to
+     * any client that has the encryption key, or to any client at all in an unencrypted cluster.
+     */
+    public Builder disableInspection() {
+        config.inspectable = false;
+        return this;
+    }
+
+    /**
+     * Records all inputs of this node, up to 64 MiB, so that {@code grapevine replay} can reproduce the run exactly.
+     */
+    public Builder record(Path directory) {
+        config.recording = RecorderSettings.in(directory);
+        return this;
+    }
+
+    /**
+     * Like {@link #record(Path)}, with a size limit of at least 1 MiB. Beyond the limit the oldest segment is deleted,
+     * and exact replay is no longer possible.
+     */
+    public Builder record(Path directory, long maxBytes) {
+        config.recording = RecorderSettings.in(directory).withMaxBytes(maxBytes);
+        return this;
+    }
+
+    /**
+     * Binds the sockets and starts the node.
+     *
+     * @throws UncheckedIOException if the address cannot be bound or the data directory is unusable
+     * @throws IllegalArgumentException if settings conflict or exceed a limit
+     */
+    public Grapevine start() { return new NodeLauncher(config).start(null); }
+
+    /**
+     * Like {@link #start()}, with a callback for registering listeners and handlers.
+     *
+     * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing
+     */
+    public Grapevine start(Consumer<? super Grapevine> setup) { return new NodeLauncher(config).start(setup); }
+
+
+
+
+
+
+
+
+
+}
+
 }

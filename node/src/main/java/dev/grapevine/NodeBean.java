@@ -18,9 +18,9 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
         try {
             name = new ObjectName("dev.grapevine:type=Node,name=" + ObjectName.quote(node.name()));
             ManagementFactory.getPlatformMBeanServer().registerMBean(this, name);
-        } catch (JMException refused) {
+        } catch (JMException e) {
             throw new IllegalStateException(
-                    "the node " + node.name() + " cannot be published: " + refused.getMessage(), refused);
+                    "cannot register the MBean of node " + node.name() + ": " + e.getMessage(), e);
         }
     }
 
@@ -36,20 +36,20 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
 
     @Override
     public Map<String, String> getMembers() {
-        Map<String, String> all = new TreeMap<>();
+        Map<String, String> statuses = new TreeMap<>();
         node.members()
-                .forEach(member -> all.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
-        return all;
+                .forEach(member -> statuses.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
+        return statuses;
     }
 
     @Override
-    public String getProblem() {
-        return node.problem().orElse("");
+    public String getNameConflict() {
+        return node.nameConflict().orElse("");
     }
 
     @Override
-    public Map<String, Long> getCounters() {
-        return new TreeMap<>(node.counters());
+    public Map<String, Long> getMetrics() {
+        return new TreeMap<>(node.metrics());
     }
 
     @Override
@@ -61,7 +61,7 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
     public void close() {
         try {
             ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);
-        } catch (JMException gone) {
+        } catch (JMException e) {
             // Already unregistered.
         }
     }

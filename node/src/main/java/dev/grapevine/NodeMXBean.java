@@ -14,10 +14,10 @@ public interface NodeMXBean {
     Map<String, String> getMembers();
 
     /** Returns the name conflict that keeps the node out of the cluster; empty if there is none. */
-    String getProblem();
+    String getNameConflict();
 
-    /** Returns {@link Grapevine#counters}. */
-    Map<String, Long> getCounters();
+    /** Returns {@link Grapevine#metrics}. */
+    Map<String, Long> getMetrics();
 
     /** Returns the evidence for a member's status; see {@link Grapevine#describe}. */
     String why(String member);

@@ -8,7 +8,7 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.DurableLog;
+import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.store.Key;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,11 +35,11 @@ final class NodeStore implements AutoCloseable {
     // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
-    private final DurableLog log;
-    private final Map<Key, byte[]> found = new LinkedHashMap<>(); // read at startup; emptied by restore
-    private final Map<Key, byte[]> own = new LinkedHashMap<>(); // the generation and the addresses
+    private final WriteAheadLog log;
+    private final Map<Key, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
+    private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // the generation and the addresses
     private @Nullable StateReplica state;
 
     /**
@@ -48,11 +48,11 @@ final class NodeStore implements AutoCloseable {
      * @param directory created if missing
      * @throws UncheckedIOException if it is unusable or locked by another node
      */
-    NodeStore(Path directory, Duration sync) {
-        log = DurableLog.open(directory, sync, found);
+    NodeStore(Path directory, Duration fsyncInterval) {
+        log = WriteAheadLog.open(directory, fsyncInterval, recovered);
         for (Key each : List.of(GENERATION, ADDRESSES)) {
-            byte[] value = found.remove(each);
-            if (value != null) own.put(each, value);
+            byte[] value = recovered.remove(each);
+            if (value != null) metadata.put(each, value);
         }
     }
 
@@ -63,31 +63,31 @@ final class NodeStore implements AutoCloseable {
      * @throws UncheckedIOException if it cannot be written
      */
     long nextGeneration(long epochMillis) {
-        byte[] last = own.get(GENERATION);
+        byte[] last = metadata.get(GENERATION);
         long next = last == null || last.length != Long.BYTES
                 ? epochMillis
                 : Math.max(epochMillis, ByteBuffer.wrap(last).getLong() + 1);
         put(GENERATION, ByteBuffer.allocate(Long.BYTES).putLong(next).array());
         try {
             log.flush().join();
-        } catch (CompletionException failed) {
-            Throwable why = failed.getCause();
+        } catch (CompletionException e) {
+            Throwable cause = e.getCause();
             throw new UncheckedIOException(
-                    "a node cannot start, since its directory cannot be written: "
-                            + (why == null ? failed : why).getMessage(),
-                    new IOException(why));
+                    "cannot write to dataDirectory: "
+                            + (cause == null ? e : cause).getMessage(),
+                    new IOException(cause));
         }
         return next;
     }
 
     private void put(Key key, byte[] value) {
-        own.put(key, value);
+        metadata.put(key, value);
         log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
 
     /** Returns the persisted peer addresses. */
     List<Address> addresses() {
-        byte[] stored = own.get(ADDRESSES);
+        byte[] stored = metadata.get(ADDRESSES);
         List<Address> addresses = new ArrayList<>();
         if (stored != null)
             for (String text : new String(stored, StandardCharsets.UTF_8).split("\n")) {
@@ -101,19 +101,19 @@ final class NodeStore implements AutoCloseable {
     void onEvent(Event event) {
         if (event instanceof NodeEvent.KnownPeersChanged(List<Address> addresses)) {
             StringBuilder text = new StringBuilder();
-            for (Address each : addresses) text.append(each).append('\n');
+            for (Address address : addresses) text.append(address).append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
-        offerAll();
+        offerSnapshot();
     }
 
-    private void offerAll() {
+    private void offerSnapshot() {
         StateReplica replica = state;
-        if (replica == null || !log.wantsAll()) return;
-        List<StorageRecord> small = new ArrayList<>();
-        own.forEach((key, value) -> small.add(new StorageRecord(key.bytes(), value)));
-        log.offer(Stream.concat(
-                        small.stream(), replica.persistentRecords().stream().map(each -> each.get()))
+        if (replica == null || !log.needsSnapshot()) return;
+        List<StorageRecord> metadataRecords = new ArrayList<>();
+        metadata.forEach((key, value) -> metadataRecords.add(new StorageRecord(key.bytes(), value)));
+        log.offerSnapshot(Stream.concat(
+                        metadataRecords.stream(), replica.persistentRecords().stream().map(entry -> entry.get()))
                 .iterator());
     }
 
@@ -124,27 +124,23 @@ final class NodeStore implements AutoCloseable {
      * @param replica the machine's replica
      */
     void restore(StateReplica replica, Consumer<? super Command> node) {
-        Iterator<Map.Entry<Key, byte[]>> rest = found.entrySet().iterator();
-        while (rest.hasNext()) {
-            List<StorageRecord> piece = new ArrayList<>();
-            for (long size = 0; rest.hasNext() && size < PIECE_BYTES; size += take(rest, piece)) {}
-            node.accept(new StateCommand.Restore(piece, log.isWhole(), rest.hasNext()));
+        Iterator<Map.Entry<Key, byte[]>> remaining = recovered.entrySet().iterator();
+        while (remaining.hasNext()) {
+            List<StorageRecord> batch = new ArrayList<>();
+            for (long size = 0; remaining.hasNext() && size < RESTORE_BATCH_BYTES; ) {
+Map.Entry<Key, byte[]> entry = remaining.next(); remaining.remove();
+batch.add(new StorageRecord(entry.getKey().bytes(), entry.getValue()));
+size += entry.getKey().bytes().length + entry.getValue().length; }
+            node.accept(new StateCommand.Restore(batch, log.isIntact(), remaining.hasNext()));
         }
-        log.repaired();
+        log.markRepaired();
         state = replica;
     }
 
-    // A method of its own, since the JVM compiles a method after a few hundred calls and a loop after 60,000 rounds.
-    private static long take(Iterator<Map.Entry<Key, byte[]>> rest, List<StorageRecord> piece) {
-        Map.Entry<Key, byte[]> next = rest.next();
-        rest.remove();
-        piece.add(new StorageRecord(next.getKey().bytes(), next.getValue()));
-        return (long) next.getKey().bytes().length + next.getValue().length;
-    }
 
     /** Sets the listener for write failures. It receives null once the store has recovered. */
-    void onTrouble(Consumer<? super @Nullable IOException> listener) {
-        log.onTrouble(listener);
+    void onError(Consumer<? super @Nullable IOException> listener) {
+        log.onError(listener);
     }
 
     /** Returns a future that completes when all earlier events are fsynced. */
@@ -159,7 +155,7 @@ final class NodeStore implements AutoCloseable {
      */
     @Override
     public void close() {
-        offerAll();
+        offerSnapshot();
         log.close();
     }
 }

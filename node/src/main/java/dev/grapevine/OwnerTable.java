@@ -30,7 +30,7 @@ final class OwnerTable {
     static final OwnerTable EMPTY = new OwnerTable(List.of());
 
     private final List<Participant> participants; // sorted by name
-    private final Set<Participant> all;
+    private final Set<Participant> participantSet;
     private final List<Optional<String>> names = new ArrayList<>(); // preallocated, so that a lookup allocates nothing
     private final long[] hashes;
     private final boolean equalWeights;
@@ -39,9 +39,9 @@ final class OwnerTable {
     /** @param participants sorted by name */
     OwnerTable(List<Participant> participants) {
         if (participants.size() >= Character.MAX_VALUE)
-            throw new IllegalArgumentException("a ring has fewer than 65535 participants");
+            throw new IllegalArgumentException("a ring must have fewer than 65535 members");
         this.participants = List.copyOf(participants);
-        all = new HashSet<>(participants); // only looked up, never iterated
+        participantSet = new HashSet<>(participants); // only looked up, never iterated
         hashes = new long[participants.size()];
         for (int i = 0; i < hashes.length; i++) {
             String name = participants.get(i).name();
@@ -64,44 +64,44 @@ final class OwnerTable {
     /** Returns the owner of a slot; empty if there are no participants. */
     Optional<String> owner(int slot) {
         if (hashes.length == 0) return Optional.empty();
-        char[] known = owners;
-        if (known == null) owners = known = new char[SLOTS];
-        if (known[slot] == 0) known[slot] = (char) (cheapest(slot) + 1);
-        return names.get(known[slot] - 1);
+        char[] cache = owners;
+        if (cache == null) owners = cache = new char[SLOTS];
+        if (cache[slot] == 0) cache[slot] = (char) (lowestCost(slot) + 1);
+        return names.get(cache[slot] - 1);
     }
 
-    private int cheapest(int slot) {
+    private int lowestCost(int slot) {
         int best = 0;
         if (equalWeights) {
-            long most = -1;
+            long highest = -1;
             for (int i = 0; i < hashes.length; i++) {
                 long draw = draw(slot, i);
-                if (draw <= most) continue;
-                most = draw;
+                if (draw <= highest) continue;
+                highest = draw;
                 best = i;
             }
             return best;
         }
-        double least = Double.POSITIVE_INFINITY;
+        double lowest = Double.POSITIVE_INFINITY;
         for (int i = 0; i < hashes.length; i++) {
             double x = (draw(slot, i) + 1) * 0x1p-53;
-            if (1 - x > least * participants.get(i).weight())
+            if (1 - x > lowest * participants.get(i).weight())
                 continue; // -ln x >= 1 - x, which often saves the logarithm
             double cost = cost(slot, i);
-            if (cost >= least) continue;
-            least = cost;
+            if (cost >= lowest) continue;
+            lowest = cost;
             best = i;
         }
         return best;
     }
 
-    private long draw(int slot, int place) {
-        return Hash.mix(hashes[place] + slot * 0x9E37_79B9_7F4A_7C15L) >>> 11;
+    private long draw(int slot, int index) {
+        return Hash.mix(hashes[index] + slot * 0x9E37_79B9_7F4A_7C15L) >>> 11;
     }
 
-    private double cost(int slot, int place) {
-        return -StrictMath.log((draw(slot, place) + 1) * 0x1p-53)
-                / participants.get(place).weight();
+    private double cost(int slot, int index) {
+        return -StrictMath.log((draw(slot, index) + 1) * 0x1p-53)
+                / participants.get(index).weight();
     }
 
     /**
@@ -116,12 +116,12 @@ final class OwnerTable {
         List<String> chosen = new ArrayList<>();
         while (chosen.size() < Math.min(count, costs.length)) {
             int best = -1;
-            double least = Double.POSITIVE_INFINITY; // also marks those already chosen
+            double lowest = Double.POSITIVE_INFINITY; // also marks those already chosen
             for (int i = 0; i < costs.length; i++) {
-                if (costs[i] >= least
+                if (costs[i] >= lowest
                         || !anyZone && zones.contains(participants.get(i).zone())) continue;
                 best = i;
-                least = costs[i];
+                lowest = costs[i];
             }
             if (best < 0) {
                 anyZone = true;
@@ -143,6 +143,6 @@ final class OwnerTable {
      * there.
      */
     boolean includes(OwnerTable other) {
-        return all.containsAll(other.participants);
+        return participantSet.containsAll(other.participants);
     }
 }

@@ -23,70 +23,57 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  */
 public final class Query {
-    /** The answer of one member. */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
-    public record Answer(String member, byte[] bytes) {
-        /** The bytes as UTF-8. */
-        public String text() {
-            return new String(bytes, StandardCharsets.UTF_8);
-        }
-
-        @Override
-        public String toString() {
-            return member + " answered " + bytes.length + " bytes";
-        }
-    }
 
     /**
      * The responses received before the deadline.
      *
-     * @param asked number of members that the query was addressed to
+     * @param targets number of members that the query was addressed to
      * @param acknowledged names of the members that acknowledged receiving it
      */
-    public record Result(int asked, List<String> acknowledged, List<Answer> answers) {}
+    public record Result(int targets, List<String> acknowledged, List<Response> responses) {}
 
     /** An incoming query. Respond at most once. */
-    public static final class Question {
-        private final QueryReceived asked;
+    public static final class Request {
+        private final QueryReceived received;
         private final Driver driver;
 
-        Question(QueryReceived asked, Driver driver) {
-            this.asked = asked;
+        Request(QueryReceived asked, Driver driver) {
+            this.received = asked;
             this.driver = driver;
         }
 
         /** Returns the name of the member that sent the query. */
-        public String asker() {
-            return asked.sender();
+        public String sender() {
+            return received.sender();
         }
 
         /** Returns the name of the query. */
         public String name() {
-            return asked.name();
+            return received.name();
         }
 
         /** Returns a copy of the payload. */
         public byte[] bytes() {
-            return asked.payload().clone();
+            return received.payload().clone();
         }
 
         /** Returns the payload decoded as UTF-8. */
-        public String text() {
-            return new String(asked.payload(), StandardCharsets.UTF_8);
+        public String asString() {
+            return new String(received.payload(), StandardCharsets.UTF_8);
         }
 
         /**
-         * Sends a response of up to 1024 bytes. Fails with {@link RefusedException} if it is too large or past the
+         * Sends a response of up to 1024 bytes. Fails with {@link dev.grapevine.core.RejectedException} if it is too large or past the
          * deadline.
          */
-        public CompletableFuture<Void> answer(byte[] bytes) {
-            return driver.command(new QueryCommand.Respond(asked.sender(), asked.id(), bytes.clone()))
-                    .thenAccept(done -> {});
+        public CompletableFuture<Void> respond(byte[] bytes) {
+            return driver.command(new QueryCommand.Respond(received.sender(), received.id(), bytes.clone()))
+                    .thenAccept(result -> {});
         }
 
         /** Sends a UTF-8 string as the response. */
-        public CompletableFuture<Void> answer(String text) {
-            return answer(text.getBytes(StandardCharsets.UTF_8));
+        public CompletableFuture<Void> respond(String text) {
+            return respond(text.getBytes(StandardCharsets.UTF_8));
         }
     }
 
@@ -116,9 +103,9 @@ public final class Query {
 
     /** Returns this query restricted to members whose tag {@code key} has this value. */
     public Query tag(String key, String value) {
-        Map<String, String> more = new LinkedHashMap<>(tags);
-        more.put(key, value);
-        return new Query(driver, name, payload, more, timeout);
+        Map<String, String> filter = new LinkedHashMap<>(tags);
+        filter.put(key, value);
+        return new Query(driver, name, payload, filter, timeout);
     }
 
     /** Returns this query with a timeout of up to an hour; the default depends on the cluster size. */
@@ -129,17 +116,17 @@ public final class Query {
     /**
      * Sends the query.
      *
-     * @return completes when all members have responded or the deadline has passed. Fails with {@link RefusedException}
+     * @return completes when all members have responded or the deadline has passed. Fails with {@link dev.grapevine.core.RejectedException}
      *     if the query exceeds a limit or too many queries are in flight
      */
-    public CompletableFuture<Result> ask() {
+    public CompletableFuture<Result> send() {
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
-                .thenApply(answer -> {
-                    QueryProtocol.Result result = (QueryProtocol.Result) answer;
-                    List<Answer> answers = new ArrayList<>();
-                    for (QueryProtocol.MemberResponse each : result.responses())
-                        answers.add(new Answer(each.member(), each.payload()));
-                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(answers));
+                .thenApply(reply -> {
+                    QueryProtocol.Result result = (QueryProtocol.Result) reply;
+                    List<Response> responses = new ArrayList<>();
+                    for (QueryProtocol.MemberResponse response : result.responses())
+                        responses.add(new Response(response.member(), response.payload()));
+                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(responses));
                 });
     }
 }

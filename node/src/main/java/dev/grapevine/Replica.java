@@ -22,9 +22,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The local replica, shared by all of a node's collections. Reads are local; writes are commands to the machine. */
-record Replica(String owner, Driver driver, Supplier<StateReplica> machine, Listeners listeners) {
-    <T> T read(Function<StateStore, T> question) {
-        return driver.read(() -> question.apply(machine.get().store()));
+record Replica(String owner, Driver driver, Supplier<StateReplica> machine, ListenerRegistry listeners) {
+    <T> T read(Function<StateStore, T> reader) {
+        return driver.read(() -> reader.apply(machine.get().store()));
     }
 
     /** Returns the winning value of a key; empty if there is none. */
@@ -40,12 +40,12 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
     }
 
     /** Returns the keys of a namespace that have a value, in ascending order. */
-    Set<String> names(String space) {
+    Set<String> names(String namespace) {
         return read(store -> {
             Set<String> names = new TreeSet<>();
-            for (Map.Entry<StateKey, Entry> each :
-                    Namespaces.entriesOf(store, space).entrySet())
-                if (each.getValue().hasValue()) names.add(each.getKey().name());
+            for (Map.Entry<StateKey, Entry> entry :
+                    Namespaces.entriesOf(store, namespace).entrySet())
+                if (entry.getValue().hasValue()) names.add(entry.getKey().name());
             return names;
         });
     }
@@ -54,21 +54,21 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
      * Writes a value, or deletes it if {@code value} is null.
      *
      * @param key creates the key; throws if it is too long
-     * @param seen the causal context that the write supersedes; null for everything on this replica
-     * @param stamped whether conflicts are resolved by LWW
+     * @param context the causal context that the write supersedes; null for everything on this replica
+     * @param lww whether conflicts are resolved by LWW
      */
-    CompletableFuture<Update> write(
-            Supplier<StateKey> key, byte @Nullable [] value, @Nullable VersionVector seen, boolean stamped) {
+    CompletableFuture<WriteResult> write(
+            Supplier<StateKey> key, byte @Nullable [] value, @Nullable VersionVector context, boolean lww) {
         byte[] copy = value == null ? null : value.clone();
         try {
-            return update(new StateCommand.Write(key.get(), copy, seen == null ? null : seen.bytes(), stamped));
-        } catch (IllegalArgumentException tooLong) {
-            return CompletableFuture.failedFuture(tooLong);
+            return update(new StateCommand.Write(key.get(), copy, context == null ? null : context.bytes(), lww));
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
-    CompletableFuture<Update> update(Command command) {
-        return driver.command(command, answer -> new Update((dev.grapevine.state.LocalWrite) answer, driver));
+    CompletableFuture<WriteResult> update(Command command) {
+        return driver.command(command, result -> new WriteResult((dev.grapevine.state.LocalWrite) result, driver));
     }
 
     Subscription listen(Predicate<StateKey> keys, Consumer<StateEvent.Changed> listener) {
@@ -77,7 +77,7 @@ record Replica(String owner, Driver driver, Supplier<StateReplica> machine, List
         });
     }
 
-    Subscription listen(String space, Predicate<String> names, Consumer<StateEvent.Changed> listener) {
-        return listen(key -> key.namespace().equals(space) && names.test(key.name()), listener);
+    Subscription listen(String namespace, Predicate<String> names, Consumer<StateEvent.Changed> listener) {
+        return listen(key -> key.namespace().equals(namespace) && names.test(key.name()), listener);
     }
 }

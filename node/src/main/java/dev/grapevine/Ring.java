@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.Participants.View;
+import dev.grapevine.RingMembers.View;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.util.ArrayList;
@@ -18,28 +18,38 @@ import java.util.function.Predicate;
  * jobs.owner("invoice-7");                                   // the same on every member
  * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
  * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
- * }</pre> <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its {@code zone} tag names its failure domain, for {@link #owners}. <p>Hand-off is ordered: the old owner's {@link #onLoss} listeners and {@link Rpc#requestOwner} handlers return before the new owner {@link #owns} the key. This requires all members to agree on the membership. <p>Ownership is not a lock. A member that is partitioned, or was falsely declared failed, keeps its keys until it notices, which can take minutes; until then a key has two owners. If that must never happen, use a lock with a fencing token in a database.
+ * }</pre>
+ *
+ * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
+ * {@code zone} tag names its failure domain, for {@link #owners}.
+ *
+ * <p>Hand-off is ordered: the old owner's {@link #onRevoked} listeners and {@link Rpc#requestOwner} handlers return before
+ * the new owner {@link #owns} the key. This requires all members to agree on the membership.
+ *
+ * <p>Ownership is not a lock. A member that is partitioned, or was falsely declared failed, keeps its keys until it
+ * notices, which can take minutes; until then a key has two owners. If that must never happen, use a lock with a
+ * fencing token in a database.
  */
 public final class Ring {
-    private final Rings rings;
+    private final RingHandoff handoff;
     private final String name;
     private final long salt;
-    private volatile Participants participants;
+    private volatile RingMembers members;
     private volatile int expected; // 0 without a quorum
     private volatile List<OwnerTable> held = List.of(); // this node owns the keys that all of these tables assign to it
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> gains = new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> losses = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> assignedListeners = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> revokedListeners = new CopyOnWriteArrayList<>();
     private int releasing; // revocations whose listeners have not returned; guarded by rings
 
-    private final List<String> called = new ArrayList<>(); // keys with a running request handler; guarded by rings
+    private final List<String> activeKeys = new ArrayList<>(); // keys with a running request handler; guarded by rings
     private final List<Thread> workers =
             new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
 
-    Ring(Rings rings, String name, Participants participants) {
-        this.rings = rings;
+    Ring(RingHandoff handoff, String name, RingMembers members) {
+        this.handoff = handoff;
         this.name = name;
         this.salt = Hash.of(name);
-        this.participants = participants;
+        this.members = members;
     }
 
     /**
@@ -48,16 +58,15 @@ public final class Ring {
      */
     public Ring tag(String key, String value) {
         if (key.isEmpty() || key.indexOf('=') >= 0)
-            throw new IllegalArgumentException("a ring cannot choose members by the tag \"" + key + "\"");
+            throw new IllegalArgumentException("tag key must not be empty or contain '=': \"" + key + "\"");
         String tag = key + "=" + value;
-        if (Wire.utf8Size(tag) > Rings.MOST_TAG_BYTES)
-            throw new IllegalArgumentException("the tag of a ring has up to " + Rings.MOST_TAG_BYTES
-                    + " bytes of UTF-8, not " + Wire.utf8Size(tag));
-        synchronized (rings) {
-            if (tag.equals(participants.tag())) return this;
-            participants = rings.participants(tag);
+        if (Wire.utf8Size(tag) > RingHandoff.MAX_TAG_BYTES)
+            throw new IllegalArgumentException("ring tag must be at most " + RingHandoff.MAX_TAG_BYTES + " bytes of UTF-8: " + Wire.utf8Size(tag));
+        synchronized (handoff) {
+            if (tag.equals(members.tag())) return this;
+            members = handoff.membersFor(tag);
             release(OwnerTable.EMPTY); // the new set of members has not agreed to this node's keys
-            rings.lookSoon();
+            handoff.scheduleEvaluation();
         }
         return this;
     }
@@ -69,19 +78,19 @@ public final class Ring {
      * @param expected the normal number of members in the ring, {@code >= 1}
      */
     public Ring quorum(int expected) {
-        if (expected < 1) throw new IllegalArgumentException("a ring has at least 1 member, not " + expected);
-        synchronized (rings) {
+        if (expected < 1) throw new IllegalArgumentException("quorum must be at least 1: " + expected);
+        synchronized (handoff) {
             this.expected = expected;
-            if (!held.isEmpty() && !isEnough(participants.view())) release(OwnerTable.EMPTY);
-            rings.lookSoon();
+            if (!held.isEmpty() && !hasQuorum(members.view())) release(OwnerTable.EMPTY);
+            handoff.scheduleEvaluation();
         }
         return this;
     }
 
     /** Returns the owner of a key in this node's view; empty if the ring has no members or no quorum. */
     public Optional<String> owner(String key) {
-        View view = participants.view();
-        return isEnough(view) ? view.owners().owner(slot(key)) : Optional.empty();
+        View view = members.view();
+        return hasQuorum(view) ? view.owners().owner(slot(key)) : Optional.empty();
     }
 
     /**
@@ -91,9 +100,9 @@ public final class Ring {
      * @param count maximum number of members, {@code >= 0}
      */
     public List<String> owners(String key, int count) {
-        if (count < 0) throw new IllegalArgumentException("a key cannot have " + count + " owners");
-        View view = participants.view();
-        return isEnough(view) ? view.owners().owners(slot(key), count) : List.of();
+        if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
+        View view = members.view();
+        return hasQuorum(view) ? view.owners().owners(slot(key), count) : List.of();
     }
 
     /**
@@ -101,12 +110,12 @@ public final class Ring {
      * owner has released it, and no other member takes it until this node has.
      */
     public boolean owns(String key) {
-        return rings.isAwake() && holds(key);
+        return handoff.isAwake() && holds(key);
     }
 
     /** Returns whether all members have voted for this node's current view, so that no rebalance is in progress. */
-    public boolean isSettled() {
-        return rings.isAwake() && participants.isSettled() && isEnough(participants.view());
+    public boolean isStable() {
+        return handoff.isAwake() && members.isStable() && hasQuorum(members.view());
     }
 
     /**
@@ -114,30 +123,30 @@ public final class Ring {
      * #tag} or {@link #quorum}, invalid weights, a missing quorum, and a ring so large that both sides of a partition
      * could have a quorum. The node also logs these warnings.
      */
-    public Optional<String> problem() {
-        return rings.settings().problem(this);
+    public Optional<String> configWarning() {
+        return handoff.configChecker().warning(this);
     }
 
     /**
      * Adds a listener for keys assigned to this node. It is first called with the keys that the node already owns. A
      * ring's listeners run sequentially and may block.
      */
-    public Subscription onGain(Consumer<? super Predicate<String>> listener) {
-        synchronized (rings) {
-            gains.add(listener);
+    public Subscription onAssigned(Consumer<? super Predicate<String>> listener) {
+        synchronized (handoff) {
+            assignedListeners.add(listener);
             List<OwnerTable> now = held;
             if (!now.isEmpty()) callAll(List.of(listener), key -> owns(now, key));
         }
-        return () -> gains.remove(listener);
+        return () -> assignedListeners.remove(listener);
     }
 
     /**
      * Adds a listener for keys revoked from this node. The next owner waits until the listener has returned, and for
      * any request handlers still running for those keys.
      */
-    public Subscription onLoss(Consumer<? super Predicate<String>> listener) {
-        losses.add(listener);
-        return () -> losses.remove(listener);
+    public Subscription onRevoked(Consumer<? super Predicate<String>> listener) {
+        revokedListeners.add(listener);
+        return () -> revokedListeners.remove(listener);
     }
 
     /** Returns the ring's name. */
@@ -147,12 +156,12 @@ public final class Ring {
 
     @Override
     public String toString() {
-        View view = participants.view();
-        String state = !isEnough(view) ? ", " + needed() + " needed" : isSettled() ? "" : ", not settled";
+        View view = members.view();
+        String state = !hasQuorum(view) ? ", " + quorumSize() + " needed" : isStable() ? "" : ", rebalancing";
         return "ring " + name + " (" + view.size() + (view.size() == 1 ? " member" : " members") + state + ")";
     }
 
-    private String lane() {
+    private String queueKey() {
         return "ring/" + name;
     }
 
@@ -166,36 +175,36 @@ public final class Ring {
 
     private boolean owns(List<OwnerTable> tables, String key) {
         int slot = slot(key);
-        for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(rings.self())) return false;
+        for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(handoff.self())) return false;
         return !tables.isEmpty();
     }
 
-    /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endCall}. */
-    boolean beginCall(String key) {
-        synchronized (rings) {
+    /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endRequest}. */
+    boolean beginRequest(String key) {
+        synchronized (handoff) {
             if (!owns(key)) return false;
-            called.add(key);
+            activeKeys.add(key);
             workers.add(Thread.currentThread());
             return true;
         }
     }
 
-    void endCall(String key) {
-        synchronized (rings) {
-            called.remove(key);
+    void endRequest(String key) {
+        synchronized (handoff) {
+            activeKeys.remove(key);
             workers.remove(Thread.currentThread());
-            if (!holds(key)) rings.lookSoon();
+            if (!holds(key)) handoff.scheduleEvaluation();
         }
     }
 
     // ---- called by RingHandoff, with its lock held ----
 
-    Participants participants() {
-        return participants;
+    RingMembers members() {
+        return members;
     }
 
-    boolean isEnough(View view) {
-        return view.size() >= needed();
+    boolean hasQuorum(View view) {
+        return view.size() >= quorumSize();
     }
 
     /** Returns the expected number of members; 0 without a quorum. */
@@ -204,7 +213,7 @@ public final class Ring {
     }
 
     /** Returns the quorum size; 0 without a quorum. */
-    int needed() {
+    int quorumSize() {
         int all = expected;
         return all == 0 ? 0 : all / 2 + 1;
     }
@@ -219,7 +228,7 @@ public final class Ring {
     }
 
     private boolean isReleasing() {
-        return releasing > 0 || !called.stream().allMatch(this::holds);
+        return releasing > 0 || !activeKeys.stream().allMatch(this::holds);
     }
 
     /** Returns whether this node has released all keys that {@code next} assigns to others. */
@@ -233,7 +242,7 @@ public final class Ring {
     }
 
     private boolean takesPart(OwnerTable table) {
-        return table.participants().stream().anyMatch(each -> each.name().equals(rings.self()));
+        return table.participants().stream().anyMatch(participant -> participant.name().equals(handoff.self()));
     }
 
     /** Releases the keys that {@code next} assigns to others. */
@@ -246,39 +255,39 @@ public final class Ring {
             after.add(next);
         }
         held = after;
-        if (losses.isEmpty()) return;
+        if (revokedListeners.isEmpty()) return;
         releasing++;
-        callAll(losses, key -> owns(before, key) && !owns(after, key));
-        rings.lanes().execute(lane(), () -> {
-            synchronized (rings) {
+        callAll(revokedListeners, key -> owns(before, key) && !owns(after, key));
+        handoff.executor().execute(queueKey(), () -> {
+            synchronized (handoff) {
                 releasing--;
-                rings.lookSoon();
+                handoff.scheduleEvaluation();
             }
         });
     }
 
     /** Acquires all keys that {@code next} assigns to this node. */
-    void take(OwnerTable next) {
+    void acquire(OwnerTable next) {
         if (!takesPart(next)) return;
         List<OwnerTable> before = held;
         held = List.of(next);
         if (before.isEmpty() || !before.stream().allMatch(next::includes))
-            callAll(gains, key -> owns(List.of(next), key) && !owns(before, key));
+            callAll(assignedListeners, key -> owns(List.of(next), key) && !owns(before, key));
     }
 
     private void callAll(List<Consumer<? super Predicate<String>>> listeners, Predicate<String> keys) {
         for (Consumer<? super Predicate<String>> listener : listeners)
-            rings.lanes().execute(lane(), () -> call(listener, keys));
+            handoff.executor().execute(queueKey(), () -> call(listener, keys));
     }
 
     private void call(Consumer<? super Predicate<String>> listener, Predicate<String> keys) {
-        synchronized (rings) {
+        synchronized (handoff) {
             workers.add(Thread.currentThread());
         }
         try {
             listener.accept(keys);
         } finally {
-            synchronized (rings) {
+            synchronized (handoff) {
                 workers.remove(Thread.currentThread());
             }
         }

@@ -13,12 +13,12 @@ import java.time.Instant;
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record Rumor(String origin, byte[] bytes, Instant at) {
     /** Returns the payload decoded as UTF-8. */
-    public String text() {
+    public String asString() {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
     @Override
     public String toString() {
-        return "rumor of " + origin + ", " + bytes.length + " bytes";
+        return "rumor from " + origin + ", " + bytes.length + " bytes";
     }
 }

@@ -59,11 +59,11 @@ public record Service(
 
     /** @throws IllegalArgumentException if a value is outside its range */
     public Service {
-        if (id.isEmpty() || name.isEmpty()) throw new IllegalArgumentException("a service needs a name");
-        if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("a service cannot have the port " + port);
+        if (id.isEmpty() || name.isEmpty()) throw new IllegalArgumentException("service name and id must not be empty");
+        if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("service port must be in 0..65535: " + port);
         if (weight < 1 || weight > 0xFFFF)
-            throw new IllegalArgumentException("the weight " + weight + " is not in 1..65535");
-        if (expiry.isNegative()) throw new IllegalArgumentException("the expiry " + expiry + " is negative");
+            throw new IllegalArgumentException("service weight must be in 1..65535: " + weight);
+        if (expiry.isNegative()) throw new IllegalArgumentException("service expiry must not be negative: " + expiry);
         tags = List.copyOf(tags);
         metadata = Map.copyOf(metadata);
         checks = List.copyOf(checks);
@@ -115,11 +115,11 @@ public record Service(
 
     /** Returns a copy with this check, replacing any check with the same id. */
     public Service with(Check check) {
-        List<Check> all = new ArrayList<>(checks);
-        all.removeIf(each -> each.id().equals(check.id()));
-        all.add(check);
-        all.sort(Comparator.comparing(Check::id));
-        return new Service(id, name, address, port, tags, metadata, weight, all, expiry);
+        List<Check> updated = new ArrayList<>(checks);
+        updated.removeIf(existing -> existing.id().equals(check.id()));
+        updated.add(check);
+        updated.sort(Comparator.comparing(Check::id));
+        return new Service(id, name, address, port, tags, metadata, weight, updated, expiry);
     }
 
     /** Returns the worst status of all checks. */

@@ -34,7 +34,7 @@ public final class Topic {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Message(String origin, long sequence, byte[] bytes, Instant at) {
         /** Returns the payload decoded as UTF-8. */
-        public String text() {
+        public String asString() {
             return new String(bytes, StandardCharsets.UTF_8);
         }
 
@@ -47,10 +47,10 @@ public final class Topic {
     /**
      * The delivery status of a message.
      *
-     * @param have number of members known to have received it
+     * @param received number of members known to have received it
      * @param members number of live members
      */
-    public record Delivery(int have, int members) {}
+    public record Delivery(int received, int members) {}
 
     /**
      * A publisher's messages {@code first..last}, which no member retains any longer. After an outage of about a day or
@@ -60,14 +60,14 @@ public final class Topic {
 
     /** A message that this node has published. */
     public static final class Publication {
-        private static final long FIRST_LOOK_MILLIS = 4;
+        private static final long FIRST_POLL_MILLIS = 4;
 
-        private final PublisherId source;
+        private final PublisherId publisher;
         private final long sequence;
         private final Driver driver;
 
-        private Publication(PublisherId source, long sequence, Driver driver) {
-            this.source = source;
+        private Publication(PublisherId publisher, long sequence, Driver driver) {
+            this.publisher = publisher;
             this.sequence = sequence;
             this.driver = driver;
         }
@@ -79,12 +79,12 @@ public final class Topic {
 
         /**
          * Returns how many members have acknowledged this message so far. The first call requests the acknowledgements.
-         * Fails with {@link RefusedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages are
+         * Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages are
          * not acknowledged.
          */
         public CompletableFuture<Delivery> delivery() {
-            return driver.command(new TopicCommand.CountDeliveries(source, sequence), answer -> {
-                TopicCommand.Delivery now = (TopicCommand.Delivery) answer;
+            return driver.command(new TopicCommand.CountDeliveries(publisher, sequence), result -> {
+                TopicCommand.Delivery now = (TopicCommand.Delivery) result;
                 return new Delivery(now.received(), now.members());
             });
         }
@@ -93,36 +93,36 @@ public final class Topic {
          * Returns a future that completes when all live members have acknowledged this message. Fails like {@link
          * #delivery}.
          */
-        public CompletableFuture<Delivery> awaitDelivered() {
-            if (source.guarantee() == Guarantee.BEST_EFFORT)
+        public CompletableFuture<Delivery> deliveredToAll() {
+            if (publisher.guarantee() == Guarantee.BEST_EFFORT)
                 return CompletableFuture.failedFuture(
-                        new RejectedException("members do not report best-effort messages: choose another guarantee"));
-            return awaitDelivered(FIRST_LOOK_MILLIS);
+                        new RejectedException("BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
+            return deliveredToAll(FIRST_POLL_MILLIS);
         }
 
-        private CompletableFuture<Delivery> awaitDelivered(long pauseMillis) {
+        private CompletableFuture<Delivery> deliveredToAll(long backoffMillis) {
             return delivery()
-                    .thenCompose(now -> now.have() >= now.members()
+                    .thenCompose(now -> now.received() >= now.members()
                             ? CompletableFuture.completedFuture(now)
                             : driver.<Void>promise()
-                                    .completeOnTimeout(null, pauseMillis, TimeUnit.MILLISECONDS)
+                                    .completeOnTimeout(null, backoffMillis, TimeUnit.MILLISECONDS)
                                     .thenComposeAsync(
-                                            nothing -> awaitDelivered(Math.min(2 * pauseMillis, 1_000)),
-                                            driver.work()));
+                                            ignored -> deliveredToAll(Math.min(2 * backoffMillis, 1_000)),
+                                            driver.executor()));
         }
     }
 
-    private final Listeners listeners;
+    private final ListenerRegistry listeners;
     private final Driver driver;
     private final String name;
     private final Guarantee guarantee;
     private final int retentionMillis;
 
-    Topic(Listeners listeners, Driver driver, String name) {
+    Topic(ListenerRegistry listeners, Driver driver, String name) {
         this(listeners, driver, name, Guarantee.RELIABLE, 60_000);
     }
 
-    private Topic(Listeners listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
+    private Topic(ListenerRegistry listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
         new PublisherId(name, "x", 0, guarantee, retentionMillis); // validates the arguments
         this.listeners = listeners;
         this.driver = driver;
@@ -143,7 +143,7 @@ public final class Topic {
 
     /**
      * Returns this topic with another delivery guarantee for published messages; the default is {@link
-     * Guarantee#REPAIRED}.
+     * Guarantee#RELIABLE}.
      */
     public Topic withGuarantee(Guarantee guarantee) {
         return new Topic(listeners, driver, name, guarantee, retentionMillis);
@@ -151,13 +151,13 @@ public final class Topic {
 
     /**
      * Returns this topic with another retention window for published messages. Members keep a message for
-     * retransmission this long, as far as {@link Builder#topicMemory} allows.
+     * retransmission this long, as far as {@link Grapevine.Builder#topicBufferBytes} allows.
      *
      * @param retention up to one day; the default is one minute
      */
     public Topic withRetention(Duration retention) {
         if (retention.isNegative() || retention.toMillis() > PublisherId.MAX_RETENTION_MILLIS)
-            throw new IllegalArgumentException("a retention of " + retention + " is not between nothing and a day");
+            throw new IllegalArgumentException("retention must be between zero and one day: " + retention);
         return new Topic(listeners, driver, name, guarantee, (int) retention.toMillis());
     }
 
@@ -171,13 +171,13 @@ public final class Topic {
      * tree; large ones are fetched from peers in checksummed chunks.
      *
      * @return completes once the message is sent. This is the backpressure: it is delayed while this node's neighbors
-     *     have too many unacknowledged messages. Fails with {@link RefusedException} if the publish queue is full
+     *     have too many unacknowledged messages. Fails with {@link RejectedException} if the publish queue is full
      * @throws IllegalArgumentException above 64 MiB
      */
     public CompletableFuture<Publication> publish(byte[] bytes) {
         TopicCommand command = new TopicCommand.Publish(name, guarantee, retentionMillis, bytes.clone());
-        return driver.command(command, answer -> {
-            TopicCommand.Published published = (TopicCommand.Published) answer;
+        return driver.command(command, result -> {
+            TopicCommand.Published published = (TopicCommand.Published) result;
             return new Publication(published.publisher(), published.sequence(), driver);
         });
     }
@@ -188,13 +188,13 @@ public final class Topic {
      */
     public Subscription subscribe(Consumer<? super Message> listener) {
         return listeners.add(event -> {
-            if (event instanceof TopicEvent.Delivered arrived
-                    && arrived.publisher().topic().equals(name))
+            if (event instanceof TopicEvent.Delivered delivered
+                    && delivered.publisher().topic().equals(name))
                 listener.accept(new Message(
-                        arrived.publisher().origin(),
-                        arrived.sequence(),
-                        arrived.bytes().clone(),
-                        driver.instant(arrived.atNanos())));
+                        delivered.publisher().origin(),
+                        delivered.sequence(),
+                        delivered.bytes().clone(),
+                        driver.instant(delivered.atNanos())));
         });
     }
 
@@ -204,8 +204,8 @@ public final class Topic {
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
         return listeners.add(event -> {
-            if (event instanceof TopicEvent.Lost(PublisherId source, long first, long last)
-                    && source.topic().equals(name)) listener.accept(new Loss(source.origin(), first, last));
+            if (event instanceof TopicEvent.Lost(PublisherId publisher, long first, long last)
+                    && publisher.topic().equals(name)) listener.accept(new Loss(publisher.origin(), first, last));
             if (event instanceof TopicEvent.Missed) listener.accept(new Loss("", 0, 0));
         });
     }

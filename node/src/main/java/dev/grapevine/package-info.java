@@ -8,7 +8,7 @@
  * <li>replicated state (CRDTs): {@link dev.grapevine.ReplicatedState}
  * <li>request-response: {@link dev.grapevine.Rpc} to one member, {@link dev.grapevine.Query} to many
  * <li>sharding: {@link dev.grapevine.Ring}
- * <li>service discovery: {@link dev.grapevine.Services}
+ * <li>service discovery: {@link dev.grapevine.ServiceRegistry}
  * <li>cluster-wide statistics: {@link dev.grapevine.Aggregate}
  * </ul>
  */

@@ -23,21 +23,21 @@ class BroadcastLibraryTest {
             a.awaitMembers(2, LONG);
             b.awaitMembers(2, LONG);
             LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
-            b.topic("deploy").subscribe(message -> received.add(message.sequence() + " " + message.text()));
+            b.topic("deploy").subscribe(message -> received.add(message.sequence() + " " + message.asString()));
             Topic topic = a.topic("deploy").withGuarantee(Guarantee.FIFO);
             Topic.Publication first = topic.publish("one").get(60, TimeUnit.SECONDS);
             topic.publish("two").get(60, TimeUnit.SECONDS);
             assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("1 one");
             assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("2 two");
             LinkedBlockingQueue<String> late = new LinkedBlockingQueue<>();
-            try (Grapevine c = Grapevine.named("c")
+            try (Grapevine c = Grapevine.builder("c")
                     .seeds("127.0.0.1:" + a.port())
                     .start(node -> node.topic("deploy").subscribe(message -> late.add(message.sequence() + "")))) {
                 assertThat(late.poll(60, TimeUnit.SECONDS)).isEqualTo("1");
                 assertThat(late.poll(60, TimeUnit.SECONDS)).isEqualTo("2");
                 assertThat(c.liveMembers()).isGreaterThanOrEqualTo(2);
             }
-            assertThat(first.delivery().get(60, TimeUnit.SECONDS).have()).isGreaterThanOrEqualTo(1);
+            assertThat(first.delivery().get(60, TimeUnit.SECONDS).received()).isGreaterThanOrEqualTo(1);
         }
     }
 
@@ -54,21 +54,21 @@ class BroadcastLibraryTest {
     @Test
     void membersWithMatchingTagsAnswerAQuery() throws Exception {
         try (Grapevine a = Grapevine.start("a");
-                Grapevine b = Grapevine.named("b")
+                Grapevine b = Grapevine.builder("b")
                         .seeds("127.0.0.1:" + a.port())
                         .tags(Map.of("role", "web"))
                         .start()) {
             a.awaitMembers(2, LONG);
             b.awaitMembers(2, LONG);
-            for (Grapevine node : List.of(a, b)) node.onQuery(question -> question.answer("by " + node.name()));
+            for (Grapevine node : List.of(a, b)) node.onQuery(question -> question.respond("by " + node.name()));
             Query.Result result =
-                    a.query("who").tag("role", "web").timeout(LONG).ask().get(90, TimeUnit.SECONDS);
-            assertThat(result.answers())
+                    a.query("who").tag("role", "web").timeout(LONG).send().get(90, TimeUnit.SECONDS);
+            assertThat(result.responses())
                     .singleElement()
-                    .satisfies(answer -> assertThat(answer.text()).isEqualTo("by b"));
-            assertThat(result.asked()).isEqualTo(1);
-            Query.Result all = a.query("who").timeout(LONG).ask().get(90, TimeUnit.SECONDS);
-            assertThat(all.answers()).hasSize(2);
+                    .satisfies(answer -> assertThat(answer.asString()).isEqualTo("by b"));
+            assertThat(result.targets()).isEqualTo(1);
+            Query.Result all = a.query("who").timeout(LONG).send().get(90, TimeUnit.SECONDS);
+            assertThat(all.responses()).hasSize(2);
             assertThat(a.rtt("a", "b").get(60, TimeUnit.SECONDS)).isLessThan(Duration.ofSeconds(10));
             assertThatThrownBy(() -> a.rtt("a", "nobody").get(60, TimeUnit.SECONDS))
                     .hasMessageContaining("no live member is called nobody");
@@ -96,10 +96,10 @@ class BroadcastLibraryTest {
         LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
         try {
             for (int i = 0; i < 12; i++) {
-                Builder builder = Grapevine.named("n" + i).key(new byte[32]);
+                Grapevine.Builder builder = Grapevine.builder("n" + i).encryptionKey(new byte[32]);
                 if (i > 0) builder.seeds("localhost:" + nodes.getFirst().port());
                 nodes.add(builder.partialView()
-                        .start(node -> node.topic("news").subscribe(message -> received.add(message.text()))));
+                        .start(node -> node.topic("news").subscribe(message -> received.add(message.asString()))));
                 if (i == 10) nodes.getFirst().topic("news").publish("hello").get(60, TimeUnit.SECONDS);
             }
             for (int i = 0; i < 12; i++)

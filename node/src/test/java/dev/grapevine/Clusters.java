@@ -18,8 +18,8 @@ final class Clusters {
 
     private Clusters() {}
 
-    static Builder local(String name) {
-        return Grapevine.named(name).profile(Profile.LOCAL);
+    static Grapevine.Builder local(String name) {
+        return Grapevine.builder(name).profile(Profile.LOCAL);
     }
 
     static String seed(Grapevine node) {
@@ -32,7 +32,7 @@ final class Clusters {
 
     static BlockingQueue<String> rumors(Grapevine node) {
         BlockingQueue<String> received = new LinkedBlockingQueue<>();
-        node.onRumor(rumor -> received.add(rumor.text()));
+        node.onRumor(rumor -> received.add(rumor.asString()));
         return received;
     }
 
@@ -53,7 +53,7 @@ final class Clusters {
 
     /** How many packets a node dropped because they were bad. */
     static long badPackets(Grapevine node) {
-        return node.counters().entrySet().stream()
+        return node.metrics().entrySet().stream()
                 .filter(counter -> counter.getKey().startsWith("bad_packets_"))
                 .mapToLong(java.util.Map.Entry::getValue)
                 .sum();

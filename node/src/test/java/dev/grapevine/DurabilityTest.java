@@ -22,19 +22,19 @@ class DurabilityTest {
     void aRestartedNodeReturnsInANewerGenerationWithItsOwnEntries(@TempDir Path directory) throws Exception {
         long generation;
         try (Grapevine first =
-                local("a").directory(directory).sync(Duration.ZERO).start()) {
-            first.facts().put("role", "old").get(10, TimeUnit.SECONDS);
-            first.facts().put("role", "primary").get(10, TimeUnit.SECONDS);
+                local("a").dataDirectory(directory).fsyncInterval(Duration.ZERO).start()) {
+            first.state().nodeState().put("role", "old").get(10, TimeUnit.SECONDS);
+            first.state().nodeState().put("role", "primary").get(10, TimeUnit.SECONDS);
             first.gossip("only news").get(10, TimeUnit.SECONDS);
             generation = first.members().get(0).generation();
         }
         try (Grapevine b = local("b").start()) {
             BlockingQueue<String> received = rumors(b);
             try (Grapevine again =
-                    local("a").directory(directory).seeds(seed(b)).start()) {
+                    local("a").dataDirectory(directory).seeds(seed(b)).start()) {
                 again.awaitMembers(2, SOON);
                 eventually(
-                        "b knows what a owns", () -> b.facts().text("a", "role").equals(Optional.of("primary")));
+                        "b knows what a owns", () -> b.state().nodeState().getString("a", "role").equals(Optional.of("primary")));
                 assertThat(again.members().get(0).generation()).isGreaterThan(generation);
             }
             assertThat(received).isEmpty();
@@ -43,35 +43,35 @@ class DurabilityTest {
 
     @Test
     void storedEntriesAreThereWhenStartReturnsAndReplaceNoLaterWrite(@TempDir Path directory) throws Exception {
-        try (Grapevine first = local("a").directory(directory).start()) {
+        try (Grapevine first = local("a").dataDirectory(directory).start()) {
             for (int i = 0; i < 60; i++) // more than one piece
-            first.latest("large").put("k" + i, new byte[50_000]).get(10, TimeUnit.SECONDS);
-            for (int i = 0; i < 100; i++) first.facts().put("k" + i, "old").get(10, TimeUnit.SECONDS);
-            first.state().stored().get(10, TimeUnit.SECONDS);
+            first.state().lwwMap("large").put("k" + i, new byte[50_000]).get(10, TimeUnit.SECONDS);
+            for (int i = 0; i < 100; i++) first.state().nodeState().put("k" + i, "old").get(10, TimeUnit.SECONDS);
+            first.state().flush().get(10, TimeUnit.SECONDS);
         }
-        try (Grapevine again = local("a").directory(directory).start()) {
-            assertThat(again.state().size()).isEqualTo(160);
-            again.facts().put("k99", "new").get(10, TimeUnit.SECONDS);
-            assertThat(again.facts().text("a", "k99")).contains("new");
+        try (Grapevine again = local("a").dataDirectory(directory).start()) {
+            assertThat(again.state().status().size()).isEqualTo(160);
+            again.state().nodeState().put("k99", "new").get(10, TimeUnit.SECONDS);
+            assertThat(again.state().nodeState().getString("a", "k99")).contains("new");
         }
     }
 
     @Test
     void theClusterReplacesAMissingFile(@TempDir Path directory) throws Exception {
         try (Grapevine b = local("b").start()) {
-            try (Grapevine a = local("a").directory(directory).seeds(seed(b)).start()) {
+            try (Grapevine a = local("a").dataDirectory(directory).seeds(seed(b)).start()) {
                 a.awaitMembers(2, SOON);
                 for (int i = 0; i < 50; i++)
-                    (i % 2 == 0 ? a : b).latest("l").put("k" + i, "v").get(10, TimeUnit.SECONDS);
+                    (i % 2 == 0 ? a : b).state().lwwMap("l").put("k" + i, "v").get(10, TimeUnit.SECONDS);
                 eventually(
                         "both have all",
-                        () -> a.state().size() == 50 && b.state().size() == 50);
-                a.state().stored().get(10, TimeUnit.SECONDS);
+                        () -> a.state().status().size() == 50 && b.state().status().size() == 50);
+                a.state().flush().get(10, TimeUnit.SECONDS);
             }
             Files.delete(directory.resolve("entries/log"));
             try (Grapevine again =
-                    local("a").directory(directory).seeds(seed(b)).start()) {
-                eventually("it has all again", () -> again.state().size() == 50);
+                    local("a").dataDirectory(directory).seeds(seed(b)).start()) {
+                eventually("it has all again", () -> again.state().status().size() == 50);
             }
         }
     }
@@ -79,64 +79,64 @@ class DurabilityTest {
     @Test
     void anUnusableDirectoryIsExplained(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("file"), "");
-        assertThatThrownBy(() -> local("a").directory(file).start())
+        assertThatThrownBy(() -> local("a").dataDirectory(file).start())
                 .hasMessageContaining(file + " cannot be a node's directory: it is a file");
-        try (Grapevine first = local("a").directory(directory).start()) {
-            assertThat(first.state().size()).isZero();
-            assertThatThrownBy(() -> local("b").directory(directory).start())
+        try (Grapevine first = local("a").dataDirectory(directory).start()) {
+            assertThat(first.state().status().size()).isZero();
+            assertThatThrownBy(() -> local("b").dataDirectory(directory).start())
                     .hasMessageContaining("in use by another node");
         }
     }
 
     @Test
     void aRestartRestoresFactsExceptRemovedOnes(@TempDir Path directory) throws Exception {
-        try (Grapevine first = local("a").directory(directory).start()) {
-            first.facts().put("role", "primary").get(10, TimeUnit.SECONDS);
-            first.facts().put("zone", "old").get(10, TimeUnit.SECONDS);
-            first.facts().put("zone", "east").get(10, TimeUnit.SECONDS);
-            first.facts().put("gone", "1").get(10, TimeUnit.SECONDS);
-            first.facts().remove("gone").get(10, TimeUnit.SECONDS);
+        try (Grapevine first = local("a").dataDirectory(directory).start()) {
+            first.state().nodeState().put("role", "primary").get(10, TimeUnit.SECONDS);
+            first.state().nodeState().put("zone", "old").get(10, TimeUnit.SECONDS);
+            first.state().nodeState().put("zone", "east").get(10, TimeUnit.SECONDS);
+            first.state().nodeState().put("gone", "1").get(10, TimeUnit.SECONDS);
+            first.state().nodeState().remove("gone").get(10, TimeUnit.SECONDS);
         }
         try (Grapevine b = local("b").start();
-                Grapevine again = local("a").directory(directory).seeds(seed(b)).start()) {
+                Grapevine again = local("a").dataDirectory(directory).seeds(seed(b)).start()) {
             again.awaitMembers(2, SOON);
-            eventually("b knows the facts", () -> b.facts().of("a").size() == 2);
-            assertThat(b.facts().text("a", "role")).contains("primary");
-            assertThat(b.facts().text("a", "zone")).contains("east");
+            eventually("b knows the facts", () -> b.state().nodeState().of("a").size() == 2);
+            assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
+            assertThat(b.state().nodeState().getString("a", "zone")).contains("east");
         }
     }
 
     @Test
     void sharedEntriesOutliveAStopOfTheWholeCluster(@TempDir Path directory) throws Exception {
-        try (Grapevine a = local("a").directory(directory.resolve("a")).start();
+        try (Grapevine a = local("a").dataDirectory(directory.resolve("a")).start();
                 Grapevine b = local("b")
-                        .directory(directory.resolve("b"))
+                        .dataDirectory(directory.resolve("b"))
                         .seeds(seed(a))
                         .start()) {
             b.awaitMembers(2, SOON);
-            a.latest("config").put("mode", "blue").get(10, TimeUnit.SECONDS);
-            b.counter("visits").add(7).get(10, TimeUnit.SECONDS);
-            a.set("drained").add("rack-7").get(10, TimeUnit.SECONDS);
-            b.latest("config").put("gone", "1").get(10, TimeUnit.SECONDS);
-            b.latest("config")
+            a.state().lwwMap("config").put("mode", "blue").get(10, TimeUnit.SECONDS);
+            b.state().counter("visits").add(7).get(10, TimeUnit.SECONDS);
+            a.state().set("drained").add("rack-7").get(10, TimeUnit.SECONDS);
+            b.state().lwwMap("config").put("gone", "1").get(10, TimeUnit.SECONDS);
+            b.state().lwwMap("config")
                     .remove("gone")
                     .get(10, TimeUnit.SECONDS)
-                    .awaitSeenByEveryone()
+                    .replicatedToAll()
                     .get(10, TimeUnit.SECONDS);
             eventually(
                     "both have all",
-                    () -> a.counter("visits").value() == 7 && b.set("drained").contains("rack-7"));
-            eventually("and the first", () -> b.latest("config").text("mode").isPresent());
+                    () -> a.state().counter("visits").value() == 7 && b.state().set("drained").contains("rack-7"));
+            eventually("and the first", () -> b.state().lwwMap("config").getString("mode").isPresent());
         }
-        try (Grapevine b = local("b").directory(directory.resolve("b")).start()) {
-            eventually("b alone knows it all", () -> b.counter("visits").value() == 7);
-            eventually("what a wrote too", () -> b.latest("config").text("mode").equals(Optional.of("blue")));
-            assertThat(b.set("drained").contains("rack-7")).isTrue();
-            assertThat(b.latest("config").text("gone")).isEmpty();
+        try (Grapevine b = local("b").dataDirectory(directory.resolve("b")).start()) {
+            eventually("b alone knows it all", () -> b.state().counter("visits").value() == 7);
+            eventually("what a wrote too", () -> b.state().lwwMap("config").getString("mode").equals(Optional.of("blue")));
+            assertThat(b.state().set("drained").contains("rack-7")).isTrue();
+            assertThat(b.state().lwwMap("config").getString("gone")).isEmpty();
             try (Grapevine c = local("c").seeds(seed(b)).start()) {
                 eventually(
-                        "and gives it to a new node", () -> c.counter("visits").value() == 7);
-                eventually("all of it", () -> c.latest("config").text("mode").isPresent());
+                        "and gives it to a new node", () -> c.state().counter("visits").value() == 7);
+                eventually("all of it", () -> c.state().lwwMap("config").getString("mode").isPresent());
             }
         }
     }

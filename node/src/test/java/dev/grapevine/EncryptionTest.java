@@ -28,8 +28,8 @@ class EncryptionTest {
 
     @Test
     void sealedNodesUnderstandEachOther() throws Exception {
-        try (Grapevine a = local("a").key(key(1)).start();
-                Grapevine b = local("b").key(key(1)).seeds(seed(a)).start()) {
+        try (Grapevine a = local("a").encryptionKey(key(1)).start();
+                Grapevine b = local("b").encryptionKey(key(1)).seeds(seed(a)).start()) {
             BlockingQueue<String> received = rumors(a);
             b.awaitMembers(2, SOON);
             b.gossip("y".repeat(5_000));
@@ -40,8 +40,8 @@ class EncryptionTest {
 
     @Test
     void aNodeWithAnotherKeyOrNoneStaysOutside() throws Exception {
-        try (Grapevine a = local("a").key(key(1)).start();
-                Grapevine wrong = local("wrong").key(key(2)).seeds(seed(a)).start();
+        try (Grapevine a = local("a").encryptionKey(key(1)).start();
+                Grapevine wrong = local("wrong").encryptionKey(key(2)).seeds(seed(a)).start();
                 Grapevine clear = local("clear").seeds(seed(a)).start()) {
             eventually("a drops what both send", () -> badPackets(a) >= 4);
             for (Grapevine each : List.of(a, wrong, clear)) {
@@ -52,15 +52,15 @@ class EncryptionTest {
 
     @Test
     void aKeyRotationLosesNoMemberAndNoPacket() throws Exception {
-        try (Grapevine a = local("a").key(key(1)).start();
-                Grapevine b = local("b").key(key(1)).seeds(seed(a)).start();
-                Grapevine c = local("c").key(key(1)).seeds(seed(a)).start()) {
+        try (Grapevine a = local("a").encryptionKey(key(1)).start();
+                Grapevine b = local("b").encryptionKey(key(1)).seeds(seed(a)).start();
+                Grapevine c = local("c").encryptionKey(key(1)).seeds(seed(a)).start()) {
             List<Grapevine> all = List.of(a, b, c);
             for (Grapevine each : all) each.awaitMembers(3, SOON);
-            for (Grapevine each : all) each.onCall("read", call -> {});
-            for (Grapevine each : all) each.addKey(key(2)).get();
+            for (Grapevine each : all) each.rpc().onRequest("read", call -> {});
+            for (Grapevine each : all) each.keyring().install(key(2)).get();
             for (Grapevine each : all) {
-                each.useKey(key(2)).get();
+                each.keyring().use(key(2)).get();
                 BlockingQueue<String> received = rumors(all.get((all.indexOf(each) + 1) % 3));
                 each.gossip("from " + each.name());
                 // Older rumors may still be on their way.
@@ -72,8 +72,8 @@ class EncryptionTest {
                 for (Grapevine each : all)
                     for (Grapevine other : all)
                         if (!other.name().equals(each.name()))
-                            each.ask(other.name(), "read", "").get();
-            for (Grapevine each : all) each.removeKey(key(1)).get();
+                            each.rpc().request(other.name(), "read", "").get();
+            for (Grapevine each : all) each.keyring().remove(key(1)).get();
             BlockingQueue<String> received = rumors(c);
             a.gossip("all new");
             while (!next(received).equals("all new")) continue;
@@ -86,12 +86,12 @@ class EncryptionTest {
 
     @Test
     void aKeyInUseCannotBeRemovedNorAnUnknownOneUsed() {
-        try (Grapevine a = local("a").key(key(1)).start();
+        try (Grapevine a = local("a").encryptionKey(key(1)).start();
                 Grapevine clear = local("clear").start()) {
-            assertThatThrownBy(() -> a.removeKey(key(1)).get()).hasMessageContaining("use another one first");
-            assertThatThrownBy(() -> a.useKey(key(2)).get()).hasMessageContaining("add it first");
-            assertThatThrownBy(() -> clear.addKey(key(2)).get()).hasMessageContaining("no keys");
-            assertThatThrownBy(() -> local("short").key(new byte[16])).hasMessageContaining("32 bytes");
+            assertThatThrownBy(() -> a.keyring().remove(key(1)).get()).hasMessageContaining("use another one first");
+            assertThatThrownBy(() -> a.keyring().use(key(2)).get()).hasMessageContaining("add it first");
+            assertThatThrownBy(() -> clear.keyring().install(key(2)).get()).hasMessageContaining("no keys");
+            assertThatThrownBy(() -> local("short").encryptionKey(new byte[16])).hasMessageContaining("32 bytes");
         }
     }
 }

@@ -15,8 +15,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.stack.NodeEvent;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -50,11 +50,11 @@ class GrapevineTest {
     @Test
     void manyNodesOnOneLoopKnowEachOtherAndReceiveALargeRumor() throws Exception {
         List<Grapevine> nodes = new ArrayList<>();
-        try (Loop loop = Loop.start("shared")) {
+        try (EventLoop loop = EventLoop.start("shared")) {
             for (int i = 0; i < 20; i++) {
-                Builder builder = local("n" + i);
+                Grapevine.Builder builder = local("n" + i);
                 if (i > 0) builder.seeds(seed(nodes.get(0)));
-                nodes.add(SocketWorld.on(loop).start(builder::start));
+                nodes.add(SocketEnvironment.on(loop).start(builder::start));
             }
             for (Grapevine node : nodes) node.awaitMembers(20, SOON);
             List<BlockingQueue<String>> received =
@@ -77,7 +77,7 @@ class GrapevineTest {
             a.awaitMembers(2, SOON);
             b.awaitMembers(2, SOON); // a node without members has nobody to inform
             b.close();
-            a.await(knows("b", Status.LEFT), SOON);
+            a.awaitMembers(knows("b", Status.LEFT), SOON);
             assertThat(a.liveMembers()).isEqualTo(1);
             assertThat(a.why("b")).last().extracting(Evidence::status).isEqualTo(Status.LEFT);
         }
@@ -91,7 +91,7 @@ class GrapevineTest {
             for (Grapevine each : List.of(a, b, c)) each.awaitMembers(3, SOON);
             c.kill();
             for (Grapevine each : List.of(a, b)) {
-                each.await(knows("c", Status.FAILED), SOON);
+                each.awaitMembers(knows("c", Status.FAILED), SOON);
                 List<Evidence> chain = each.why("c");
                 assertThat(chain).last().extracting(Evidence::status).isEqualTo(Status.FAILED);
                 assertThat(chain)
@@ -112,10 +112,10 @@ class GrapevineTest {
             a.awaitMembers(2, SOON);
             long generation = member(a, "b").generation();
             b.kill();
-            a.await(knows("b", Status.FAILED), SOON);
+            a.awaitMembers(knows("b", Status.FAILED), SOON);
             try (Grapevine again =
                     local("b").bind(b.address().toString()).seeds(seed(a)).start()) {
-                a.await(knows("b", Status.ALIVE), SOON);
+                a.awaitMembers(knows("b", Status.ALIVE), SOON);
                 again.awaitMembers(2, SOON);
                 assertThat(member(a, "b").generation()).isGreaterThan(generation);
             }
@@ -132,7 +132,7 @@ class GrapevineTest {
             a.awaitMembers(2, SOON);
             b.kill();
             try (Grapevine moved = local("b").seeds(seed(a)).start()) {
-                a.await(
+                a.awaitMembers(
                         members -> members.stream()
                                 .anyMatch(each -> each.name().equals("b")
                                         && each.status() == Status.ALIVE
@@ -150,11 +150,11 @@ class GrapevineTest {
             a.awaitMembers(2, SOON);
             b.awaitMembers(2, SOON);
             b.setTags(Map.of("role", "db")).get();
-            a.await(members -> member(members, "b").tags().asMap().equals(Map.of("role", "db")), SOON);
+            a.awaitMembers(members -> member(members, "b").tags().asMap().equals(Map.of("role", "db")), SOON);
             Address elsewhere = Address.parse("127.0.0.2:" + b.port(), 0);
             assertThat(elsewhere).isNotNull();
             b.setAdvertised(elsewhere).get();
-            a.await(members -> member(members, "b").address().equals(elsewhere), SOON);
+            a.awaitMembers(members -> member(members, "b").address().equals(elsewhere), SOON);
         }
     }
 
@@ -186,7 +186,7 @@ class GrapevineTest {
             b.awaitMembers(2, SOON);
             Clusters.eventually("a drops what x sends", () -> Clusters.badPackets(a) > 0);
             // The nodes have met three times by now. If they could merge, they would have.
-            Clusters.eventually("x keeps asking", () -> x.counters().get("datagrams_out") >= 3);
+            Clusters.eventually("x keeps asking", () -> x.metrics().get("udp_packets_out") >= 3);
             assertThat(a.members()).extracting(Member::name).containsExactly("a", "b");
             assertThat(x.members()).extracting(Member::name).containsExactly("x");
         }
@@ -197,10 +197,10 @@ class GrapevineTest {
         Path own = directory.resolve("b");
         try (Grapevine a = local("a").start()) {
             long first;
-            try (Grapevine b = local("b").seeds(seed(a)).directory(own).start()) {
+            try (Grapevine b = local("b").seeds(seed(a)).dataDirectory(own).start()) {
                 b.awaitMembers(2, SOON);
                 first = member(b, "b").generation();
-                assertThatThrownBy(() -> local("c").directory(own).start())
+                assertThatThrownBy(() -> local("c").dataDirectory(own).start())
                         .isInstanceOf(UncheckedIOException.class)
                         .hasMessageContaining("in use by another node");
             }
@@ -209,7 +209,7 @@ class GrapevineTest {
                 assertThat(store.nextGeneration(0)).isEqualTo(first + 1);
                 store.onEvent(new NodeEvent.KnownPeersChanged(List.of(a.address())));
             }
-            try (Grapevine again = local("b").directory(own).start()) {
+            try (Grapevine again = local("b").dataDirectory(own).start()) {
                 again.awaitMembers(2, SOON);
                 assertThat(member(again, "b").generation()).isGreaterThan(first + 1);
             }
@@ -252,7 +252,7 @@ class GrapevineTest {
     void aFailedWaitReportsTheNumberOfMembers() {
         try (Grapevine a = local("a").start()) {
             assertThatThrownBy(() -> a.awaitMembers(2, Duration.ofMillis(20)))
-                    .isInstanceOf(AwaitException.class)
+                    .isInstanceOf(ClusterTimeoutException.class)
                     .hasMessageContaining("for 2 members and knows 1");
         }
     }

@@ -21,8 +21,8 @@ class JournalTest {
     private static final Address PEER = Address.loopback(7946);
 
     private final LinkedBlockingQueue<String> lines = new LinkedBlockingQueue<>();
-    private final Journal journal =
-            new Journal("a", level -> level != Level.DEBUG, (level, text) -> lines.add(level + " " + text));
+    private final EventLogger journal =
+            new EventLogger("a", level -> level != Level.DEBUG, (level, text) -> lines.add(level + " " + text));
 
     private static MemberChanged change(Kind kind, String name, Status status, String source) {
         Member member = new Member(name, 1, 0, status, PEER, Tags.NONE, 1, 1);
@@ -36,10 +36,10 @@ class JournalTest {
 
     @Test
     void eachChangeIsASentenceWithItsReason() throws Exception {
-        journal.happened(change(Kind.JOINED, "b", Status.ALIVE, "b"));
-        journal.happened(change(Kind.SUSPECTED, "b", Status.SUSPECT, "c"));
-        journal.happened(change(Kind.FAILED, "b", Status.FAILED, "c"));
-        journal.happened(new PacketsRejected(PEER, Reason.UNKNOWN_KEY, 3));
+        journal.onEvent(change(Kind.JOINED, "b", Status.ALIVE, "b"));
+        journal.onEvent(change(Kind.SUSPECTED, "b", Status.SUSPECT, "c"));
+        journal.onEvent(change(Kind.FAILED, "b", Status.FAILED, "c"));
+        journal.onEvent(new PacketsRejected(PEER, Reason.UNKNOWN_KEY, 3));
         assertThat(next()).isEqualTo("INFO new members: b");
         assertThat(next()).isEqualTo("WARN b failed: no probe was answered (says c)");
         assertThat(next())
@@ -49,10 +49,10 @@ class JournalTest {
 
     @Test
     void aLogLineCountsTheEventsThatWereLeftOut() throws Exception {
-        for (int i = 0; i < 100; i++) journal.happened(change(Kind.JOINED, "m" + i, Status.ALIVE, "m" + i));
-        for (int i = 100; i < 200; i++) journal.happened(change(Kind.FAILED, "m" + i, Status.FAILED, "c"));
+        for (int i = 0; i < 100; i++) journal.onEvent(change(Kind.JOINED, "m" + i, Status.ALIVE, "m" + i));
+        for (int i = 100; i < 200; i++) journal.onEvent(change(Kind.FAILED, "m" + i, Status.FAILED, "c"));
         for (int i = 0; i < 20; i++) assertThat(next()).startsWith("WARN m");
-        while (lines.isEmpty()) journal.passed(); // as after each input, until the second has passed
+        while (lines.isEmpty()) journal.afterInput(); // as after each input, until the second has passed
         assertThat(next()).isEqualTo("INFO 80 more lines like these were left out");
         assertThat(next()).isEqualTo("INFO new members: m0, m1, m2, m3, m4 and 95 more");
     }

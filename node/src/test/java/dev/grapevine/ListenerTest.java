@@ -56,9 +56,9 @@ class ListenerTest {
                 Grapevine b = local("b").seeds(seed(a)).start()) {
             a.awaitMembers(2, SOON);
             b.awaitMembers(2, SOON);
-            a.onQuery(question -> question.answer("here"));
+            a.onQuery(question -> question.respond("here"));
             BlockingQueue<Integer> answers = new LinkedBlockingQueue<>();
-            b.onRumor(rumor -> answers.add(b.query("who").ask().join().answers().size()));
+            b.onRumor(rumor -> answers.add(b.query("who").send().join().responses().size()));
             b.gossip("go");
             assertThat(answers.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
         }
@@ -70,7 +70,7 @@ class ListenerTest {
             Grapevine a = local("a").start();
             a.onQuery(question -> {}); // without an answer the query runs until its timeout
             CompletableFuture<Query.Result> asked =
-                    a.query("slow").timeout(Duration.ofMinutes(30)).ask();
+                    a.query("slow").timeout(Duration.ofMinutes(30)).send();
             if (orderly) a.close();
             else a.kill();
             assertThatThrownBy(() -> asked.get(10, TimeUnit.SECONDS))

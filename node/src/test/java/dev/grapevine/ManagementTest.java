@@ -35,7 +35,7 @@ class ManagementTest {
             assertThat((String) server.invoke(name, "why", new Object[] {"b"}, new String[] {String.class.getName()}))
                     .contains("joined");
             b.close();
-            a.await(members -> members.size() == 1 || !members.get(1).isLive(), Duration.ofSeconds(30));
+            a.awaitMembers(members -> members.size() == 1 || !members.get(1).isLive(), Duration.ofSeconds(30));
             recording.dump(file);
         }
         assertThat(server.isRegistered(name)).as("after the node is closed").isFalse();

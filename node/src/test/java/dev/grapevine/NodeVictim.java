@@ -18,18 +18,18 @@ public final class NodeVictim {
 
     /** Arguments: the directory. */
     public static void main(String[] arguments) throws Exception {
-        Grapevine node = Grapevine.named("victim")
+        Grapevine node = Grapevine.builder("victim")
                 .profile(Profile.LOCAL)
-                .directory(Path.of(arguments[0]))
+                .dataDirectory(Path.of(arguments[0]))
                 .start();
-        LatestMap shared = node.latest("shared");
-        int step = number(node.facts().text("victim", "step").orElse("0"));
+        LwwMap shared = node.state().lwwMap("shared");
+        int step = number(node.state().nodeState().getString("victim", "step").orElse("0"));
         StringJoiner found = new StringJoiner(" ");
         found.add(Long.toString(node.members().getFirst().generation()));
         found.add(Integer.toString(step))
-                .add(Long.toString(node.counter("steps").value()));
+                .add(Long.toString(node.state().counter("steps").value()));
         for (int key = 0; key < KEYS; key++) {
-            int last = number(shared.text("k" + key).orElse("0"));
+            int last = number(shared.getString("k" + key).orElse("0"));
             found.add(Integer.toString(last));
             step = Math.max(step, last);
         }
@@ -38,12 +38,12 @@ public final class NodeVictim {
         while (true) {
             for (int i = 0; i < STEPS_AT_ONCE; i++) {
                 String text = Integer.toString(++step);
-                node.facts().put("step", text).get();
+                node.state().nodeState().put("step", text).get();
                 shared.put("k" + step % KEYS, text).get();
-                node.counter("steps").add(1).get();
+                node.state().counter("steps").add(1).get();
             }
-            node.state().stored().get();
-            Victim.report(step + " " + node.counter("steps").value());
+            node.state().flush().get();
+            Victim.report(step + " " + node.state().counter("steps").value());
         }
     }
 

@@ -33,7 +33,7 @@ class SeedsTest {
                 "a:7946,,b:7946  | is empty",
             })
     void aMalformedSeedIsRefusedAtTheCallWithTheReason(String seed, String reason) {
-        assertThatThrownBy(() -> Grapevine.named("a").seeds("127.0.0.1:7946", seed))
+        assertThatThrownBy(() -> Grapevine.builder("a").seeds("127.0.0.1:7946", seed))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("the seed \"")
                 .hasMessageContaining(reason);
@@ -42,14 +42,14 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(strings = {"a", "a:1", "10.0.0.5:7946", "[::1]:7946", "[fe80::1]", "my_db-0.svc.cluster.local.:65535"})
     void aSeedThatCanBeLookedUpIsAccepted(String seed) {
-        assertThat(Seeds.parse(seed)).containsExactly(seed);
+        assertThat(SeedParser.parse(seed)).containsExactly(seed);
     }
 
     @Test
     void settingsFromUnsetVariablesAreNamed() {
         assertThatThrownBy(() -> local("a").seeds(System.getenv("NOT_SET")))
                 .hasMessage("a seed is null: is its variable set?");
-        assertThatThrownBy(() -> local("a").key(System.getenv("NOT_SET")))
+        assertThatThrownBy(() -> local("a").encryptionKey(System.getenv("NOT_SET")))
                 .hasMessage("the key is null: is its variable set?");
     }
 
@@ -58,14 +58,14 @@ class SeedsTest {
         assertThatThrownBy(() -> local("a").seeds("localhost").start())
                 .hasMessageContaining("the seed \"localhost\" has no port")
                 .hasMessageContaining("HOST:PORT");
-        assertThat(Seeds.hasPort("[::1]")).isFalse();
-        assertThat(Seeds.hasPort("[::1]:1")).isTrue();
-        assertThat(Seeds.hasPort("a:1")).isTrue();
+        assertThat(SeedParser.hasPort("[::1]")).isFalse();
+        assertThat(SeedParser.hasPort("[::1]:1")).isTrue();
+        assertThat(SeedParser.hasPort("a:1")).isTrue();
     }
 
     @Test
     void oneStringMayNameSeveralSeeds() {
-        assertThat(Seeds.parse("a:7946, 10.0.0.5:7946 ,[::1]:7946"))
+        assertThat(SeedParser.parse("a:7946, 10.0.0.5:7946 ,[::1]:7946"))
                 .containsExactly("a:7946", "10.0.0.5:7946", "[::1]:7946");
     }
 

@@ -1,6 +1,6 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.http.Certificate;
 import dev.grapevine.agent.http.Dashboard;
@@ -65,15 +65,15 @@ public final class Agent implements AutoCloseable {
 
     private static Grapevine node(Settings settings) {
         String name = settings.text("name");
-        Builder builder = Grapevine.named(name.isEmpty() ? hostName() : name)
+        Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
                 .cluster(settings.text("cluster"))
                 .bind(settings.text("bind"))
                 .seeds(settings.list("join").toArray(String[]::new))
                 .tags(settings.tags());
         if (!settings.text("advertise").isEmpty()) builder.advertise(settings.text("advertise"));
-        if (!settings.text("key").isEmpty()) builder.key(settings.text("key"));
-        if (settings.flag("in-clear")) builder.inClearOnTheNetwork();
-        if (!settings.text("directory").isEmpty()) builder.directory(Path.of(settings.text("directory")));
+        if (!settings.text("key").isEmpty()) builder.encryptionKey(settings.text("key"));
+        if (settings.flag("in-clear")) builder.allowPlaintext();
+        if (!settings.text("directory").isEmpty()) builder.dataDirectory(Path.of(settings.text("directory")));
         try {
             return builder.start();
         } catch (UncheckedIOException failed) {

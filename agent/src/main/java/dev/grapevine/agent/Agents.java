@@ -1,5 +1,6 @@
 package dev.grapevine.agent;
 
+import dev.grapevine.Response;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
 import dev.grapevine.membership.Member;
@@ -20,7 +21,7 @@ final class Agents {
     @FunctionalInterface
     interface Reader<T> {
         @Nullable
-        T read(Query.Answer answer, long askedNanos);
+        T read(Response answer, long askedNanos);
     }
 
     /**
@@ -35,7 +36,7 @@ final class Agents {
             List<CompletableFuture<@Nullable T>> asked = new ArrayList<>();
             for (String member : members.subList(i, Math.min(i + AT_ONCE, members.size()))) {
                 long began = System.nanoTime();
-                asked.add(node.ask(member, handler, question, PATIENCE)
+                asked.add(node.rpc().request(member, handler, question, PATIENCE)
                         .<@Nullable T>thenApply(answer -> reader.read(answer, began + (System.nanoTime() - began) / 2))
                         .exceptionally(silent -> null));
             }

@@ -6,7 +6,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.http.Answer;
 import dev.grapevine.agent.http.Refusal;
 import dev.grapevine.agent.http.Request;
@@ -121,7 +121,7 @@ final class Catalog {
     }
 
     private void catchUp() {
-        node.awaitCaughtUp(CATCH_UP).whenComplete((done, failed) -> {
+        node.initialSync(CATCH_UP).whenComplete((done, failed) -> {
             if (failed == null) ready = true;
             else if (!node.isClosed()) {
                 missing = String.valueOf(failed.getMessage());
@@ -151,7 +151,7 @@ final class Catalog {
 
     /** What keeps this agent from the cluster or from its data, as a sentence. */
     Optional<String> problem() {
-        return node.problem()
+        return node.nameConflict()
                 .or(() -> ready
                         ? Optional.empty()
                         : Optional.of("this agent has not caught up with the others yet: "

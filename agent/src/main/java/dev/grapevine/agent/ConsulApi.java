@@ -5,7 +5,7 @@ import static dev.grapevine.agent.http.Json.object;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.Registration.CheckSpec;
 import dev.grapevine.agent.http.Answer;
 import dev.grapevine.agent.http.HttpApi;
@@ -128,7 +128,7 @@ final class ConsulApi implements HttpApi.Part {
                                 Version.current()),
                 "Member", member(self),
                 "Meta", self.tags().asMap(),
-                "Stats", object("grapevine", node.counters()));
+                "Stats", object("grapevine", node.metrics()));
     }
 
     private static Map<String, Object> member(Member member) {
@@ -235,7 +235,7 @@ final class ConsulApi implements HttpApi.Part {
         Member member = catalog.member(name).orElseThrow(() -> new Refusal(404, "there is no member '" + name + "'"));
         if (member.isLive())
             throw new Refusal(409, name + " is alive: stop it, or remove its services at its own agent");
-        return member.status() == Status.LEFT ? Answer.EMPTY : done(node.forget(name));
+        return member.status() == Status.LEFT ? Answer.EMPTY : done(node.forceLeave(name));
     }
 
     private static Answer done(CompletableFuture<Void> command) {

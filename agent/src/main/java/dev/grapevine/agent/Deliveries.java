@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import static dev.grapevine.agent.http.Json.object;
 
-import dev.grapevine.Call;
+import dev.grapevine.Request;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.core.Event;
@@ -36,7 +36,7 @@ final class Deliveries {
     Deliveries(Grapevine node) {
         this.node = node;
         node.listen(this::happened);
-        node.onCall(HANDLER, this::answer);
+        node.rpc().onRequest(HANDLER, this::answer);
     }
 
     private void happened(Event event) {
@@ -55,9 +55,9 @@ final class Deliveries {
         }
     }
 
-    private void answer(Call call) {
+    private void answer(Request call) {
         Arrival arrival = arrival(Json.read(call.bytes(), Wanted.class));
-        if (arrival != null) call.answer(Json.write(arrival));
+        if (arrival != null) call.respond(Json.write(arrival));
     }
 
     private @Nullable Arrival arrival(Wanted wanted) {

@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.ByteArrayOutputStream;

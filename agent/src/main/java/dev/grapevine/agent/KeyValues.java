@@ -2,7 +2,7 @@ package dev.grapevine.agent;
 
 import static dev.grapevine.agent.http.Json.object;
 
-import dev.grapevine.LatestMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.agent.http.Answer;
 import dev.grapevine.agent.http.HttpApi;
 import dev.grapevine.agent.http.Refusal;
@@ -29,11 +29,11 @@ final class KeyValues implements HttpApi.Part {
     private static final Answer NOTHING = new Answer(404, "text/plain", new byte[0], Map.of());
 
     private final Catalog catalog;
-    private final LatestMap map;
+    private final LwwMap map;
 
     KeyValues(Catalog catalog) {
         this.catalog = catalog;
-        this.map = catalog.node.latest("kv");
+        this.map = catalog.node.state().lwwMap("kv");
         map.listen("", change -> {
             catalog.changes.changed(ALL);
             catalog.changes.changed(thing(change.key()));

@@ -3,8 +3,8 @@ package dev.grapevine.agent;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services;
-import dev.grapevine.Update;
+import dev.grapevine.ServiceRegistry;
+import dev.grapevine.WriteResult;
 import dev.grapevine.agent.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.agent.http.Refusal;
@@ -78,7 +78,7 @@ final class LocalServices implements AutoCloseable {
         }
     }
 
-    private final Services services;
+    private final ServiceRegistry services;
     private final boolean scripts;
     private final @Nullable Path file;
     private final SortedMap<String, Local> all = new TreeMap<>(); // by id; guarded by this
@@ -98,7 +98,7 @@ final class LocalServices implements AutoCloseable {
      * @param scripts whether checks may run programs
      * @param directory where to remember the services; null for nowhere
      */
-    LocalServices(Services services, boolean scripts, @Nullable Path directory) throws IOException {
+    LocalServices(ServiceRegistry services, boolean scripts, @Nullable Path directory) throws IOException {
         this.services = services;
         this.scripts = scripts;
         this.file = directory == null ? null : directory.resolve("services.json");
@@ -147,7 +147,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     private synchronized void correct(String node, String name) {
-        for (Services.Instance each : services.find(name)) {
+        for (ServiceRegistry.Instance each : services.find(name)) {
             if (!each.node().name().equals(node)) continue;
             String id = each.service().id();
             Local local = all.get(id);
@@ -188,7 +188,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     private synchronized void put(Local local) {
-        CompletableFuture<Update> announced = publish(local);
+        CompletableFuture<WriteResult> announced = publish(local);
         if (announced.isCompletedExceptionally())
             throw new Refusal(400, String.valueOf(announced.exceptionNow().getMessage()));
         Local before = all.put(local.service.id(), local);
@@ -233,13 +233,13 @@ final class LocalServices implements AutoCloseable {
         } else publish(local);
     }
 
-    private CompletableFuture<Update> publish(Local local) {
+    private CompletableFuture<WriteResult> publish(Local local) {
         Service now = local.described();
         if (now.equals(local.published)) return CompletableFuture.completedFuture(null);
         if (local.published != null && local.published.health() != now.health())
             LOG.info("the service {} is {}", now.id(), now.health());
         local.published = now;
-        CompletableFuture<Update> announced = services.register(now);
+        CompletableFuture<WriteResult> announced = services.register(now);
         announced.whenComplete((done, refused) -> {
             if (refused != null) LOG.warn("the service {} cannot be announced: {}", now.id(), refused.toString());
         });

@@ -32,7 +32,7 @@ final class Metrics implements HttpApi.Part {
             return new Answer(200, TEXT, registry().scrape(TEXT).getBytes(StandardCharsets.UTF_8), Map.of());
         return Answer.json(object(
                 "Gauges",
-                node.counters().entrySet().stream()
+                node.metrics().entrySet().stream()
                         .map(each -> object("Name", "grapevine." + each.getKey(), "Value", each.getValue()))
                         .toList()));
     }

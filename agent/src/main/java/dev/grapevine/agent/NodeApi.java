@@ -38,7 +38,7 @@ final class NodeApi implements HttpApi.Part {
         this.catalog = catalog;
         this.node = catalog.node;
         this.deliveries = new Deliveries(node);
-        node.onCall(VIEW, call -> call.answer(Json.write(doubts())));
+        node.rpc().onRequest(VIEW, call -> call.respond(Json.write(doubts())));
     }
 
     @Override
@@ -67,22 +67,22 @@ final class NodeApi implements HttpApi.Part {
                 Topic.Publication message =
                         node.topic(name(request)).publish(request.body()).get(10, TimeUnit.SECONDS);
                 if (!request.has("delivery")) yield Answer.EMPTY;
-                Topic.Delivery delivery = message.awaitDelivered().get(1, TimeUnit.MINUTES);
+                Topic.Delivery delivery = message.deliveredToAll().get(1, TimeUnit.MINUTES);
                 yield Answer.json(object(
-                        "have", delivery.have(),
+                        "have", delivery.received(),
                         "members", delivery.members(),
                         "way", deliveries.of(request.rest(2), message.sequence(), began)));
             }
             case "queries" -> {
                 if (!request.method.equals("POST")) yield null;
                 Query.Result result =
-                        node.query(name(request)).with(request.body()).ask().get(1, TimeUnit.MINUTES);
+                        node.query(name(request)).with(request.body()).send().get(1, TimeUnit.MINUTES);
                 yield Answer.json(object(
-                        "asked", result.asked(),
+                        "asked", result.targets(),
                         "acknowledged", result.acknowledged(),
                         "answers",
-                                result.answers().stream()
-                                        .map(each -> object("member", each.member(), "text", each.text()))
+                                result.responses().stream()
+                                        .map(each -> object("member", each.member(), "text", each.asString()))
                                         .toList()));
             }
             case "services" ->

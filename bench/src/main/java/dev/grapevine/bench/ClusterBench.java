@@ -1,11 +1,11 @@
 package dev.grapevine.bench;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MembershipEvent.Kind;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -35,16 +35,16 @@ public final class ClusterBench {
         int nodes = args.length > 0 ? Integer.parseInt(args[0]) : 100;
         int kills = args.length > 1 ? Integer.parseInt(args[1]) : 5;
         int seconds = args.length > 2 ? Integer.parseInt(args[2]) : 20;
-        try (Loop warm = Loop.start("warm")) {
+        try (EventLoop warm = EventLoop.start("warm")) {
             join(warm, 20, true, new ArrayList<>()); // warms up the compiler
         }
         double emptyKib = residentKib();
         System.out.printf(Locale.ROOT, "%-46s %12s %10s %10s %8s%n", "", "measured", "goal", "peer", "ratio");
-        try (Loop loop = Loop.start("after-another")) {
+        try (EventLoop loop = EventLoop.start("after-another")) {
             row("joined, started one after another, s", join(loop, nodes, false, new ArrayList<>()), 0.5, 2.1);
         }
         List<Grapevine> cluster = new ArrayList<>();
-        try (Loop loop = Loop.start("at-once")) {
+        try (EventLoop loop = EventLoop.start("at-once")) {
             row("joined, started at once, s", join(loop, nodes, true, cluster), 0.5, 2.1);
             TimeUnit.SECONDS.sleep(10); // until the gossip about joining is over
             idle(cluster, seconds);
@@ -55,13 +55,13 @@ public final class ClusterBench {
         }
     }
 
-    static double join(Loop loop, int count, boolean atOnce, List<Grapevine> nodes) {
+    static double join(EventLoop loop, int count, boolean atOnce, List<Grapevine> nodes) {
         long began = System.nanoTime();
         String seed = "";
         for (int i = 0; i < count; i++) {
-            Builder builder = Grapevine.named("n" + i);
+            Grapevine.Builder builder = Grapevine.builder("n" + i);
             if (i > 0) builder.seeds(seed);
-            Grapevine node = SocketWorld.on(loop).start(builder::start);
+            Grapevine node = SocketEnvironment.on(loop).start(builder::start);
             if (i == 0) seed = node.address().toString();
             nodes.add(node);
             if (!atOnce && i > 0) node.awaitMembers(2, Duration.ofSeconds(60));
@@ -73,14 +73,14 @@ public final class ClusterBench {
     private static void idle(List<Grapevine> nodes, int seconds) throws InterruptedException {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         long cpu = system.getProcessCpuTime();
-        long datagrams = sum(nodes, "datagrams_out");
-        long bytes = sum(nodes, "datagram_bytes_out");
+        long datagrams = sum(nodes, "udp_packets_out");
+        long bytes = sum(nodes, "udp_bytes_out");
         long began = System.nanoTime();
         TimeUnit.SECONDS.sleep(seconds);
         double took = (System.nanoTime() - began) / 1e9;
         double cpuMillis = (system.getProcessCpuTime() - cpu) / 1e6;
-        double sent = sum(nodes, "datagram_bytes_out") - bytes;
-        sent += (double) IP_UDP_BYTES * (sum(nodes, "datagrams_out") - datagrams);
+        double sent = sum(nodes, "udp_bytes_out") - bytes;
+        sent += (double) IP_UDP_BYTES * (sum(nodes, "udp_packets_out") - datagrams);
         row("idle CPU per node and second, ms", cpuMillis / took / nodes.size(), 0.3, 0.44);
         row("idle bytes sent per node and second", sent / took / nodes.size(), 100, Double.NaN);
     }
@@ -150,7 +150,7 @@ public final class ClusterBench {
 
     private static long sum(List<Grapevine> nodes, String counter) {
         return nodes.stream()
-                .mapToLong(node -> node.counters().getOrDefault(counter, 0L))
+                .mapToLong(node -> node.metrics().getOrDefault(counter, 0L))
                 .sum();
     }
 

@@ -1,10 +1,10 @@
 package dev.grapevine.bench;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -33,39 +33,39 @@ public final class JoinBench {
 
     private static void round(int count, int loopCount) throws IOException {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        List<Loop> loops = new ArrayList<>();
+        List<EventLoop> loops = new ArrayList<>();
         List<Grapevine> nodes = new ArrayList<>();
         try {
-            for (int i = 0; i < loopCount; i++) loops.add(Loop.start("join-" + i));
+            for (int i = 0; i < loopCount; i++) loops.add(EventLoop.start("join-" + i));
             long cpu = system.getProcessCpuTime();
             long began = System.nanoTime();
             String seed = "";
             for (int i = 0; i < count; i++) {
-                Builder builder = Grapevine.named("n" + i);
+                Grapevine.Builder builder = Grapevine.builder("n" + i);
                 if (i > 0) builder.seeds(seed);
-                nodes.add(SocketWorld.on(loops.get(i % loopCount)).start(builder::start));
+                nodes.add(SocketEnvironment.on(loops.get(i % loopCount)).start(builder::start));
                 if (i == 0) seed = nodes.get(0).address().toString();
             }
             for (Grapevine node : nodes) node.awaitMembers(count, Duration.ofSeconds(240));
             double took = (System.nanoTime() - began) / 1e9;
-            double kib = (sum(nodes, "datagram_bytes_out") + sum(nodes, "stream_bytes_out")) / 1024.0;
+            double kib = (sum(nodes, "udp_bytes_out") + sum(nodes, "tcp_bytes_out")) / 1024.0;
             System.out.printf(
                     Locale.ROOT,
                     "%8.3f %8.2f %12d %12.0f %10.1f %10.2f%n",
                     took,
                     (system.getProcessCpuTime() - cpu) / 1e9,
-                    sum(nodes, "datagrams_out"),
+                    sum(nodes, "udp_packets_out"),
                     kib,
                     kib / count,
                     sum(nodes, "paused_nanos") / 1e9 / count);
         } finally {
-            for (Loop loop : loops) loop.close();
+            for (EventLoop loop : loops) loop.close();
         }
     }
 
     private static long sum(List<Grapevine> nodes, String counter) {
         return nodes.stream()
-                .mapToLong(node -> node.counters().getOrDefault(counter, 0L))
+                .mapToLong(node -> node.metrics().getOrDefault(counter, 0L))
                 .sum();
     }
 }

@@ -71,7 +71,7 @@ public class RecorderBenchmark {
     public void begin() throws IOException {
         directory = Files.createTempDirectory("recorder-bench");
         recorder = Recorder.open(RecorderSettings.in(directory), "echo", "bench", 1, new Nothing());
-        machine = recorded ? recorder.around(new Echo()) : new Echo();
+        machine = recorded ? recorder.wrap(new Echo()) : new Echo();
         input = new Input.Datagram(Address.loopback(7946), ByteBuffer.wrap(new byte[sizeBytes]));
     }
 

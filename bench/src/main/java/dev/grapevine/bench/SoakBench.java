@@ -2,7 +2,7 @@ package dev.grapevine.bench;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MembershipEvent.Kind;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +25,7 @@ public final class SoakBench {
         AtomicLong suspected = new AtomicLong();
         List<Process> busy = new ArrayList<>();
         List<Grapevine> nodes = new ArrayList<>();
-        try (Loop loop = Loop.start("soak")) {
+        try (EventLoop loop = EventLoop.start("soak")) {
             ClusterBench.join(loop, count, true, nodes);
             for (Grapevine node : nodes) {
                 node.onMember(change -> {

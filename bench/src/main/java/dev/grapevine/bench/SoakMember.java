@@ -1,6 +1,6 @@
 package dev.grapevine.bench;
 
-import dev.grapevine.CallException;
+import dev.grapevine.RpcException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
@@ -51,11 +51,11 @@ public final class SoakMember {
         this.life = name + "/" + ProcessHandle.current().pid();
         this.lines = lines;
         write("begins " + life);
-        this.node = Grapevine.named(name)
+        this.node = Grapevine.builder(name)
                 .bind(address)
                 .seeds(seeds)
-                .key(System.getenv("GRAPEVINE_KEY"))
-                .directory(directory)
+                .encryptionKey(System.getenv("GRAPEVINE_KEY"))
+                .dataDirectory(directory)
                 .tags(Map.of("role", "soak"))
                 .start(this::listen);
         this.scheduler = new Scheduler(node, everybody);
@@ -71,10 +71,10 @@ public final class SoakMember {
     }
 
     private void listen(Grapevine starting) {
-        news(starting).subscribe(message -> write("got " + message.text()));
+        news(starting).subscribe(message -> write("got " + message.asString()));
         news(starting).onLost(loss -> write("lost " + loss));
-        starting.onCall("echo", call -> call.answer(call.text()));
-        starting.onQuery("load", question -> question.answer(name));
+        starting.rpc().onRequest("echo", call -> call.respond(call.asString()));
+        starting.onQuery("load", question -> question.respond(name));
         starting.onMember(change -> {
             if (change.kind() == Kind.FAILED) write("failure " + change.member().name() + " " + change.evidence());
         });
@@ -87,7 +87,7 @@ public final class SoakMember {
             node.close();
             write("closed");
         }));
-        node.awaitCaughtUp(Duration.ofMinutes(5)).join();
+        node.initialSync(Duration.ofMinutes(5)).join();
         node.services().register(Service.named("soak").port(node.port())).join();
         for (int i = 0; i < JOBS; i++) {
             String job = "job-" + i;
@@ -131,16 +131,16 @@ public final class SoakMember {
         write("saying " + text);
         news(node).publish(text).join();
         write("adding " + text);
-        var members = node.set("members");
+        var members = node.state().set("members");
         CompletableFuture.allOf(
-                        node.counter("said").add(1),
-                        node.latest("said").put(name, text),
-                        node.latest("mode")
+                        node.state().counter("said").add(1),
+                        node.state().lwwMap("said").put(name, text),
+                        node.state().lwwMap("mode")
                                 .put("k" + ThreadLocalRandom.current().nextInt(50), text),
                         number % 2 == 1 ? members.add(life) : members.remove(life),
-                        node.facts().put("number", text))
+                        node.state().nodeState().put("number", text))
                 .join();
-        node.state().stored().join();
+        node.state().flush().join();
         write("added " + text);
     }
 
@@ -155,21 +155,21 @@ public final class SoakMember {
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         String question = life + " " + ++asked;
         try {
-            boolean isRight = node.ask(other, "echo", question).join().text().equals(question);
+            boolean isRight = node.rpc().request(other, "echo", question).join().asString().equals(question);
             write(isRight ? "answer " + other : "wrong-answer " + other);
         } catch (CompletionException failed) {
-            if (!(failed.getCause() instanceof CallException why)) throw failed;
+            if (!(failed.getCause() instanceof RpcException why)) throw failed;
             write("no-answer " + other + " " + why.reason());
         }
         if (asked % 6 != 0) return;
-        var result = node.query("load").tag("role", "soak").ask().join();
-        write("query " + result.asked() + " " + result.answers().size());
+        var result = node.query("load").tag("role", "soak").send().join();
+        write("query " + result.targets() + " " + result.responses().size());
     }
 
     /** What this node costs, and what it knows. */
     private void report() {
         System.gc();
-        Map<String, Long> cost = new TreeMap<>(node.counters());
+        Map<String, Long> cost = new TreeMap<>(node.metrics());
         cost.keySet().removeIf(key -> !key.contains("bytes") || key.endsWith("_in"));
         cost.put(
                 "heap", ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
@@ -178,10 +178,10 @@ public final class SoakMember {
                 ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis());
         write("cost " + cost);
         Map<String, String> said = new TreeMap<>();
-        for (String key : node.latest("said").keys())
-            said.put(key, node.latest("said").text(key).orElse(""));
-        write("state digest=" + Long.toHexString(node.state().digest()) + " members=" + node.liveMembers() + " said="
-                + node.counter("said").value() + " " + said);
+        for (String key : node.state().lwwMap("said").keys())
+            said.put(key, node.state().lwwMap("said").getString(key).orElse(""));
+        write("state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers() + " said="
+                + node.state().counter("said").value() + " " + said);
     }
 
     /** Each line is written at once, so that it survives a kill. */

@@ -4,8 +4,8 @@ import com.sun.management.OperatingSystemMXBean;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Topic;
 import dev.grapevine.core.Guarantee;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.topic.TopicEvent;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -65,17 +65,17 @@ public final class StormBench {
 
     private static void topics(int count, int size, double seconds, Guarantee guarantee)
             throws IOException, InterruptedException {
-        List<Loop> loops = new ArrayList<>();
+        List<EventLoop> loops = new ArrayList<>();
         List<Grapevine> nodes = new ArrayList<>();
         AtomicLong received = new AtomicLong();
         try {
             int processors = Runtime.getRuntime().availableProcessors();
-            for (int i = 0; i < Math.min(processors, count); i++) loops.add(Loop.start("storm-" + i));
+            for (int i = 0; i < Math.min(processors, count); i++) loops.add(EventLoop.start("storm-" + i));
             String seed = "";
             for (int i = 0; i < count; i++) {
-                var builder = Grapevine.named("n" + i);
+                var builder = Grapevine.builder("n" + i);
                 if (i > 0) builder.seeds(seed);
-                nodes.add(SocketWorld.on(loops.get(i % loops.size())).start(builder::start));
+                nodes.add(SocketEnvironment.on(loops.get(i % loops.size())).start(builder::start));
                 if (i == 0) seed = nodes.getFirst().address().toString();
             }
             for (Grapevine node : nodes) node.awaitMembers(count, Duration.ofSeconds(60));
@@ -110,14 +110,14 @@ public final class StormBench {
                                     ? ""
                                     : "  " + deliveries + " of " + published * (count - 1)));
         } finally {
-            for (Loop loop : loops) loop.close();
+            for (EventLoop loop : loops) loop.close();
         }
     }
 
     private static long[] payloads(List<Grapevine> nodes) {
         long[] sum = new long[2];
         for (Grapevine node : nodes) {
-            Map<String, Long> counters = node.counters();
+            Map<String, Long> counters = node.metrics();
             sum[0] += counters.getOrDefault("topic_payloads_in", 0L);
             sum[1] += counters.getOrDefault("topic_payloads_out", 0L);
         }

@@ -1,9 +1,9 @@
 package dev.grapevine.examples;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.LatestMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.Ring;
-import dev.grapevine.Update;
+import dev.grapevine.WriteResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ public final class Scheduler {
     private record Job(Duration period, Consumer<Instant> work) {}
 
     private final Ring ring;
-    private final LatestMap lastRuns;
+    private final LwwMap lastRuns;
     private final Map<String, Job> jobs = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
     private final Map<String, Instant> ownRuns = new HashMap<>();
@@ -48,10 +48,10 @@ public final class Scheduler {
     /** @param members how many members usually share the jobs */
     public Scheduler(Grapevine node, int members) {
         ring = node.ring("scheduler").quorum(members);
-        lastRuns = node.latest("scheduler");
-        caughtUp = node.awaitCaughtUp(Duration.ofHours(1));
+        lastRuns = node.state().lwwMap("scheduler");
+        caughtUp = node.initialSync(Duration.ofHours(1));
         // The next owner of a job begins when this returns. By then the last run must have ended, and it must know so.
-        ring.onLoss(lost -> {
+        ring.onRevoked(lost -> {
             running.forEach((name, ended) -> {
                 if (lost.test(name)) ended.join();
             });
@@ -88,12 +88,12 @@ public final class Scheduler {
     private void runIfDue(String name, Job job, Instant now) {
         long period = job.period().toMillis();
         Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
-        Instant last = lastRuns.text(name).map(Instant::parse).orElse(Instant.MIN);
+        Instant last = lastRuns.getString(name).map(Instant::parse).orElse(Instant.MIN);
         // A last run that lies further ahead comes from a wrong clock.
         if (!last.isBefore(due) && last.isBefore(due.plusMillis(2 * period))) return;
         if (due.equals(ownRuns.put(name, due))) return; // on a busy node, the write below waits for its turn
         recorded = lastRuns.put(name, due.toString())
-                .thenCompose(Update::awaitSeenByEveryone)
+                .thenCompose(WriteResult::replicatedToAll)
                 .completeOnTimeout(null, 5, TimeUnit.SECONDS);
         job.work().accept(due);
     }

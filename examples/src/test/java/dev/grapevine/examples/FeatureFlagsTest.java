@@ -25,7 +25,7 @@ class FeatureFlagsTest {
         flags.on(cluster.node(0))
                 .set("dark-mode", true)
                 .join()
-                .awaitSeenByEveryone()
+                .replicatedToAll()
                 .join();
         assertThat(cluster.up()).allMatch(node -> flags.on(node).isOn("dark-mode"));
         cluster.start(4);
@@ -59,8 +59,8 @@ class FeatureFlagsTest {
 
     @Test
     void theSameCodeRunsOnRealSockets() {
-        try (Grapevine a = Grapevine.named("a").profile(Profile.LOCAL).start();
-                Grapevine b = Grapevine.named("b")
+        try (Grapevine a = Grapevine.builder("a").profile(Profile.LOCAL).start();
+                Grapevine b = Grapevine.builder("b")
                         .profile(Profile.LOCAL)
                         .seeds("127.0.0.1:" + a.port())
                         .start()) {
@@ -69,7 +69,7 @@ class FeatureFlagsTest {
             new FeatureFlags(a)
                     .set("dark-mode", true)
                     .join()
-                    .awaitSeenByEveryone()
+                    .replicatedToAll()
                     .join();
             assertThat(new FeatureFlags(b).all()).isEqualTo(Map.of("dark-mode", true));
         }

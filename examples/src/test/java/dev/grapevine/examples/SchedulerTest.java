@@ -3,7 +3,7 @@ package dev.grapevine.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.LatestMap;
+import dev.grapevine.LwwMap;
 import dev.grapevine.testkit.Deployment;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
@@ -123,8 +123,8 @@ class SchedulerTest {
 
     @GrapevineTest(nodes = 2, seeds = 1)
     void aNewcomerRepeatsNoRunWhileItCatchesUp(SimulatedCluster cluster) {
-        cluster.settings(i -> Grapevine.named("node-" + i).stateBytesPerSecond(8_192));
-        for (int i = 0; i < 100; i++) cluster.node(i % 2).latest("other").put("key-" + i, new byte[1_000]);
+        cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(8_192));
+        for (int i = 0; i < 100; i++) cluster.node(i % 2).state().lwwMap("other").put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(20));
         List<String> runs = new ArrayList<>();
         Deployment<Scheduler> schedulers = cluster.deploy(node -> {
@@ -146,7 +146,7 @@ class SchedulerTest {
         List<Instant> runs = new ArrayList<>();
         Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
         cluster.runFor(Duration.ofSeconds(3));
-        LatestMap other = cluster.node(0).latest("other");
+        LwwMap other = cluster.node(0).state().lwwMap("other");
         for (int i = 0; i < 2_000; i++) other.put("key-" + i, "");
         scheduler.tick(Instant.EPOCH);
         scheduler.tick(Instant.EPOCH);

@@ -19,18 +19,18 @@ import org.slf4j.LoggerFactory;
 /**
  * Records every input of one machine, and a hash of its effects, in rotating segment files of bounded total size. The
  * event loop copies records into blocks and never waits for the disk; a virtual thread writes the blocks. If the disk
- * is too slow, blocks are dropped and counted, leaving a gap. A crash loses at most the last {@value #MOST_MILLIS} ms
+ * is too slow, blocks are dropped and counted, leaving a gap. A crash loses at most the last {@value #MAX_BUFFER_MILLIS} ms
  * of inputs.
  *
- * <p>Call {@link #around} before the machine starts, and {@link #close} after it has stopped.
+ * <p>Call {@link #wrap} before the machine starts, and {@link #close} after it has stopped.
  */
 public final class Recorder implements AutoCloseable {
     /** Maximum time that a record is buffered, as long as inputs keep arriving. */
-    public static final long MOST_MILLIS = 250;
+    public static final long MAX_BUFFER_MILLIS = 250;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
     private static final int BLOCK_BYTES = 64 << 10;
-    private static final int MOST_BLOCKS = 32; // at most 2 MiB per node
+    private static final int MAX_BLOCKS = 32; // at most 2 MiB per node
 
     /** A buffer of whole records. */
     private static final class Block {
@@ -38,18 +38,18 @@ public final class Recorder implements AutoCloseable {
         long firstInput; // index of its first input
         long inputs; // number of inputs in it
         long missing; // inputs dropped before it; if any, it starts with a gap record
-        long bornNanos;
+        long startNanos;
 
         Block() {
             bytes = ByteBuffer.allocate(BLOCK_BYTES);
         }
     }
 
-    private final Ring ring;
+    private final SegmentFiles segments;
     private final String name;
     private final Consumer<Runnable> writer; // runs the task that empties the queue
     private final EntryEncoder encoder; // used by the machine's thread
-    private final EntryEncoder notes = new EntryEncoder(); // guarded by lock, like everything below
+    private final EntryEncoder markerEncoder = new EntryEncoder(); // guarded by lock, like everything below
     private final Object lock = new Object();
     private final ArrayDeque<Block> full = new ArrayDeque<>();
     private final ArrayDeque<Block> empty = new ArrayDeque<>();
@@ -61,8 +61,8 @@ public final class Recorder implements AutoCloseable {
     private boolean closed;
     private @Nullable IOException failure;
 
-    private Recorder(Ring ring, String name, Consumer<Runnable> writer) {
-        this.ring = ring;
+    private Recorder(SegmentFiles segments, String name, Consumer<Runnable> writer) {
+        this.segments = segments;
         this.name = name;
         this.writer = writer;
         this.encoder = new EntryEncoder();
@@ -107,7 +107,7 @@ public final class Recorder implements AutoCloseable {
                 seed,
                 EntryEncoder.settings(machineSettings));
         try {
-            return new Recorder(Ring.open(settings, header), name, writer);
+            return new Recorder(SegmentFiles.open(settings, header), name, writer);
         } catch (IOException failed) {
             throw new UncheckedIOException("cannot record in " + settings.directory() + ": " + failed, failed);
         }
@@ -115,7 +115,7 @@ public final class Recorder implements AutoCloseable {
 
     /** Returns the directory of this recording. */
     public Path folder() {
-        return ring.folder();
+        return segments.folder();
     }
 
     /** Returns the number of inputs dropped because the disk was too slow or failed. Thread-safe. */
@@ -133,7 +133,7 @@ public final class Recorder implements AutoCloseable {
     }
 
     /** Wraps a machine to record it. Use one recorder per machine. */
-    public Machine around(Machine machine) {
+    public Machine wrap(Machine machine) {
         return new Recorded(machine);
     }
 
@@ -150,8 +150,8 @@ public final class Recorder implements AutoCloseable {
             encoder.input(input, nowNanos);
             try {
                 machine.handle(input, nowNanos, effects);
-            } catch (RuntimeException fault) {
-                thrown = fault;
+            } catch (RuntimeException e) {
+                thrown = e;
             }
             append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
             if (thrown != null) throw thrown;
@@ -166,11 +166,11 @@ public final class Recorder implements AutoCloseable {
     private void append(ByteBuffer record, long nowNanos) {
         synchronized (lock) {
             if (closed) return;
-            boolean old = nowNanos - block.bornNanos > MOST_MILLIS * 1_000_000;
-            if (block.inputs > 0 && (old || record.remaining() > block.bytes.remaining())) handOver(MOST_BLOCKS);
+            boolean old = nowNanos - block.startNanos > MAX_BUFFER_MILLIS * 1_000_000;
+            if (block.inputs > 0 && (old || record.remaining() > block.bytes.remaining())) enqueueBlock(MAX_BLOCKS);
             if (block.inputs == 0) {
                 block.firstInput = inputs;
-                block.bornNanos = nowNanos;
+                block.startNanos = nowNanos;
             }
             put(record);
             block.inputs++;
@@ -188,14 +188,14 @@ public final class Recorder implements AutoCloseable {
     }
 
     /** Queues the current block. If the queue is full, drops the block and starts the next one with a gap record. */
-    private void handOver(int mostBlocks) {
+    private void enqueueBlock(int maxBlocks) {
         Block done = block;
-        if (failure != null || full.size() >= mostBlocks) {
+        if (failure != null || full.size() >= maxBlocks) {
             lost += done.inputs;
             done.missing += done.inputs;
             done.inputs = 0;
             done.bytes.clear();
-            done.bytes.put(notes.gap(done.missing));
+            done.bytes.put(markerEncoder.gap(done.missing));
             return;
         }
         full.add(done);
@@ -210,10 +210,10 @@ public final class Recorder implements AutoCloseable {
         for (Block next; (next = next()) != null; ) {
             try {
                 int sizeBytes = next.bytes.flip().remaining();
-                ring.write(next.bytes, next.firstInput - next.missing);
+                segments.write(next.bytes, next.firstInput - next.missing);
                 done(next, sizeBytes);
             } catch (IOException failed) {
-                LOG.warn("{}: recording to {} ends here", name, ring.folder(), failed);
+                LOG.warn("{}: recording to {} stopped after a write error", name, segments.folder(), failed);
                 fail(failed, next);
             }
         }
@@ -253,7 +253,7 @@ public final class Recorder implements AutoCloseable {
     /** Blocks until everything recorded so far is written. Must not be called on the event loop. */
     public void flush() {
         synchronized (lock) {
-            if (!closed && block.inputs > 0) handOver(Integer.MAX_VALUE);
+            if (!closed && block.inputs > 0) enqueueBlock(Integer.MAX_VALUE);
         }
         awaitWritten();
     }
@@ -264,7 +264,7 @@ public final class Recorder implements AutoCloseable {
             while (draining) {
                 try {
                     lock.wait();
-                } catch (InterruptedException stop) {
+                } catch (InterruptedException e) {
                     interrupted = true; // restored below; the write finishes soon
                 }
             }
@@ -278,16 +278,16 @@ public final class Recorder implements AutoCloseable {
         synchronized (lock) {
             if (!closed) {
                 closed = true;
-                put(notes.end(inputs));
+                put(markerEncoder.end(inputs));
                 if (block.inputs == 0) block.firstInput = inputs;
-                handOver(Integer.MAX_VALUE);
+                enqueueBlock(Integer.MAX_VALUE);
             }
         }
         awaitWritten();
         try {
-            ring.close();
+            segments.close();
         } catch (IOException failed) {
-            LOG.warn("{}: closing the recording", name, failed);
+            LOG.warn("{}: failed to close the recording", name, failed);
         }
     }
 }

@@ -28,7 +28,7 @@ public interface DatagramFilter {
      */
     static DatagramFilter loss(double probability, RandomGenerator random) {
         if (!(probability >= 0 && probability <= 1)) {
-            throw new IllegalArgumentException("a loss of " + probability + " is not in 0..1");
+            throw new IllegalArgumentException("loss probability must be in 0..1: " + probability);
         }
         return probability == 0 ? NONE : (peer, outgoing) -> !outgoing || random.nextDouble() >= probability;
     }

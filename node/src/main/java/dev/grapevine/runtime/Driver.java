@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one machine and connects it to the application. {@link Host} implements it on sockets, and the testkit in a
+ * Runs one machine and connects it to the application. {@link SocketDriver} implements it on sockets, and the testkit in a
  * simulation. The public API is built on this interface, so it works with both.
  */
 public interface Driver extends AutoCloseable {
@@ -44,17 +44,17 @@ public interface Driver extends AutoCloseable {
     long count(Counter counter);
 
     /** Returns all counters by their lowercase names. */
-    default Map<String, Long> counters() {
-        Map<String, Long> all = new TreeMap<>();
-        for (Counter counter : Counter.values()) all.put(counter.name().toLowerCase(Locale.ROOT), count(counter));
-        return all;
+    default Map<String, Long> metrics() {
+        Map<String, Long> values = new TreeMap<>();
+        for (Counter counter : Counter.values()) values.put(counter.name().toLowerCase(Locale.ROOT), count(counter));
+        return values;
     }
 
     /**
      * Submits a command to the machine.
      *
      * @return the machine's result. The future always completes, and never on the event loop. It fails with {@link
-     *     dev.grapevine.core.RefusedException} if the machine rejects the command, with {@link
+     *     dev.grapevine.core.RejectedException} if the machine rejects the command, with {@link
      *     IllegalArgumentException} if an argument exceeds a documented limit, and with {@link
      *     java.util.concurrent.RejectedExecutionException} if the machine has stopped or the command queue is full
      */
@@ -77,27 +77,27 @@ public interface Driver extends AutoCloseable {
     /**
      * Runs a read of the machine between two inputs, or after it has stopped, and blocks for the result.
      *
-     * @param question must not modify the machine
+     * @param reader must not modify the machine
      */
-    <T> T read(Supplier<T> question);
+    <T> T read(Supplier<T> reader);
 
     /**
      * Blocks until a condition holds. It is re-evaluated on the calling thread after each change ({@link
-     * Tap#afterInput}).
+     * MachineObserver#afterInput}).
      *
      * @return false on timeout, or if the machine stopped first
      */
     boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException;
 
     /** Wraps the future of external work, such as a disk write, so that it behaves like those of {@link #command}. */
-    <T> CompletableFuture<T> adopt(CompletableFuture<T> outside);
+    <T> CompletableFuture<T> adopt(CompletableFuture<T> external);
 
     /**
      * Counts a disk failure and reports it to the listener.
      *
-     * @param failed null if the disk has recovered
+     * @param error null if the disk has recovered
      */
-    void disk(@Nullable IOException failed);
+    void reportDiskError(@Nullable IOException error);
 
     /** Starts delivering events to the listener, including those buffered so far. */
     void open();
@@ -106,12 +106,8 @@ public interface Driver extends AutoCloseable {
     <T> CompletableFuture<T> promise();
 
     /** Returns the executor for application code and blocking work. Each task gets its own thread. */
-    Executor work();
+    Executor executor();
 
-    /** Runs work that is probably brief, as soon as possible. Call this only on the loop. */
-    default Executor briefWork() {
-        return work();
-    }
 
     /** Returns a future that completes once the machine has stopped and its ports are released. */
     CompletableFuture<Void> closed();

@@ -11,24 +11,24 @@ import java.util.Map;
  * Converts between {@link Address} and the JDK's socket addresses, with a cache. Not thread-safe; one per event loop.
  */
 final class NetAddresses {
-    private static final int MOST_REMEMBERED = 16_384;
+    private static final int MAX_CACHED = 16_384;
 
-    private final Map<Address, InetSocketAddress> known = new HashMap<>();
+    private final Map<Address, InetSocketAddress> cache = new HashMap<>();
 
     InetSocketAddress of(Address address) {
-        InetSocketAddress found = known.get(address);
+        InetSocketAddress found = cache.get(address);
         if (found != null) return found;
-        if (known.size() == MOST_REMEMBERED) known.clear(); // bounded, since addresses come from the network
-        InetSocketAddress made = socketAddress(address);
-        known.put(address, made);
-        return made;
+        if (cache.size() == MAX_CACHED) cache.clear(); // bounded, since addresses come from the network
+        InetSocketAddress created = socketAddress(address);
+        cache.put(address, created);
+        return created;
     }
 
     static InetSocketAddress socketAddress(Address address) {
         try {
             return new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
-        } catch (UnknownHostException impossible) {
-            throw new IllegalStateException("an address of four or sixteen bytes", impossible);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("IP addresses have 4 or 16 bytes", e);
         }
     }
 

@@ -14,16 +14,16 @@ public sealed interface RuntimeEvent extends Event {
     record EventsLost(long count) implements RuntimeEvent {}
 
     /** The machine threw an exception, which is a bug. The input is dropped and the machine continues. */
-    record MachineFault(Throwable cause) implements RuntimeEvent {}
+    record MachineError(Throwable cause) implements RuntimeEvent {}
 
     /** A disk write failed. The node keeps running and retries every second; each failure is reported. */
     record DiskFailed(IOException cause) implements RuntimeEvent {}
 
     /** All pending writes have succeeded after a {@link DiskFailed}. */
-    record DiskCaughtUp() implements RuntimeEvent {}
+    record DiskRecovered() implements RuntimeEvent {}
 
     /** Returns the event for a disk failure, or for a recovery if {@code failed} is null. */
-    static RuntimeEvent disk(@Nullable IOException failed) {
-        return failed == null ? new DiskCaughtUp() : new DiskFailed(failed);
+    static RuntimeEvent disk(@Nullable IOException error) {
+        return error == null ? new DiskRecovered() : new DiskFailed(error);
     }
 }

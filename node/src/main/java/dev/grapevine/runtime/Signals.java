@@ -27,7 +27,7 @@ public final class Signals {
             Object named = signal.getConstructor(String.class).newInstance(name);
             signal.getMethod("handle", signal, handler).invoke(null, named, proxy);
             return true;
-        } catch (ReflectiveOperationException unknown) {
+        } catch (ReflectiveOperationException e) {
             return false;
         }
     }

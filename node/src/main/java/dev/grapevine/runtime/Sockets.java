@@ -11,7 +11,7 @@ import java.nio.channels.ServerSocketChannel;
 
 /**
  * The UDP socket and TCP listener of one machine. They are bound before the machine is created, since it needs its own
- * address. Ownership passes to the {@link Host}; until then, {@link #close} releases them.
+ * address. Ownership passes to the {@link SocketDriver}; until then, {@link #close} releases them.
  */
 public final class Sockets implements AutoCloseable {
     // An ephemeral UDP port may be in use for TCP, in which case the bind is retried with another one.
@@ -41,9 +41,9 @@ public final class Sockets implements AutoCloseable {
             Address bound = boundTo(at, datagrams.getLocalAddress());
             try {
                 return new Sockets(datagrams, listener(bound), bound);
-            } catch (IOException taken) {
+            } catch (IOException e) {
                 datagrams.close();
-                if (at.port() != 0 || attempt == ATTEMPTS) throw taken;
+                if (at.port() != 0 || attempt == ATTEMPTS) throw e;
             }
         }
     }
@@ -79,9 +79,9 @@ public final class Sockets implements AutoCloseable {
             channel.setOption(StandardSocketOptions.SO_SNDBUF, BUFFER_BYTES);
             channel.bind(NetAddresses.socketAddress(at));
             return channel;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             channel.close();
-            throw named(failed, "UDP", at);
+            throw withAddress(e, "UDP", at);
         }
     }
 
@@ -92,16 +92,16 @@ public final class Sockets implements AutoCloseable {
             channel.configureBlocking(false);
             channel.bind(NetAddresses.socketAddress(at), BACKLOG);
             return channel;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             channel.close();
-            throw named(failed, "TCP", at);
+            throw withAddress(e, "TCP", at);
         }
     }
 
-    private static IOException named(IOException failed, String protocol, Address at) {
-        IOException named = new BindException("cannot bind " + protocol + " " + at + ": " + failed.getMessage());
-        named.initCause(failed);
-        return named;
+    private static IOException withAddress(IOException e, String protocol, Address at) {
+        IOException described = new BindException("cannot bind " + protocol + " " + at + ": " + e.getMessage());
+        described.initCause(e);
+        return described;
     }
 
     private static Address boundTo(Address at, java.net.SocketAddress local) {

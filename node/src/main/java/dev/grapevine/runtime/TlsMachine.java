@@ -18,11 +18,11 @@ import javax.net.ssl.SSLException;
  * client certificates between their nodes.
  */
 public final class TlsMachine implements Machine {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     private final Machine inner;
     private final SSLContext context;
-    private final Effects wanted = new Effects(); // effects of the inner machine
+    private final Effects innerEffects = new Effects(); // effects of the inner machine
     private final Map<Long, Stream> streams = new HashMap<>(); // never iterated
 
     public TlsMachine(Machine inner, SSLContext context) {
@@ -31,7 +31,7 @@ public final class TlsMachine implements Machine {
     }
 
     /** A TLS handshake or record was rejected, by either side. */
-    public record Refused(String reason) implements Event {}
+    public record Rejected(String reason) implements Event {}
 
     /** The TLS state of one stream. */
     private static final class Stream {
@@ -50,7 +50,7 @@ public final class TlsMachine implements Machine {
         switch (input) {
             case Input.StreamConnected(long id) -> begin(id, true, nowNanos, effects);
             case Input.StreamAccepted(long id, var from) -> {
-                give(input, nowNanos, effects);
+                deliver(input, nowNanos, effects);
                 begin(id, false, nowNanos, effects);
             }
             case Input.StreamBytes(long id, ByteBuffer bytes) -> {
@@ -59,9 +59,9 @@ public final class TlsMachine implements Machine {
             }
             case Input.StreamClosed(long id, var reason) -> {
                 streams.remove(id);
-                give(input, nowNanos, effects);
+                deliver(input, nowNanos, effects);
             }
-            default -> give(input, nowNanos, effects);
+            default -> deliver(input, nowNanos, effects);
         }
     }
 
@@ -77,38 +77,38 @@ public final class TlsMachine implements Machine {
         Stream stream = new Stream(engine);
         stream.isAnnounced = !isClient;
         streams.put(id, stream);
-        receive(id, stream, NOTHING, nowNanos, effects);
+        receive(id, stream, EMPTY, nowNanos, effects);
     }
 
     /** Passes an input to the inner machine and encrypts what it writes. */
-    private void give(Input input, long nowNanos, Effects effects) {
-        inner.handle(input, nowNanos, wanted);
-        for (Effect each : wanted.list()) {
-            if (!(each instanceof Effect.WriteStream(long id, ByteBuffer bytes))) {
-                effects.add(each);
+    private void deliver(Input input, long nowNanos, Effects effects) {
+        inner.handle(input, nowNanos, innerEffects);
+        for (Effect effect : innerEffects.list()) {
+            if (!(effect instanceof Effect.WriteStream(long id, ByteBuffer bytes))) {
+                effects.add(effect);
                 continue;
             }
             Stream stream = streams.get(id);
             if (stream == null) continue;
             try {
                 while (bytes.hasRemaining()) wrap(id, stream, bytes, effects);
-            } catch (SSLException broken) {
+            } catch (SSLException e) {
                 end(id, effects);
             }
         }
-        wanted.clear();
+        innerEffects.clear();
     }
 
     private void receive(long id, Stream stream, ByteBuffer bytes, long nowNanos, Effects effects) {
         try {
             do {
-                int some = Math.min(bytes.remaining(), stream.received.remaining());
-                stream.received.put(bytes.slice(bytes.position(), some));
-                bytes.position(bytes.position() + some);
+                int count = Math.min(bytes.remaining(), stream.received.remaining());
+                stream.received.put(bytes.slice(bytes.position(), count));
+                bytes.position(bytes.position() + count);
                 proceed(id, stream, nowNanos, effects);
             } while (bytes.hasRemaining() && streams.get(id) == stream);
-        } catch (SSLException refused) {
-            effects.add(new Effect.Publish(new Refused(String.valueOf(refused.getMessage()))));
+        } catch (SSLException e) {
+            effects.add(new Effect.Publish(new Rejected(String.valueOf(e.getMessage()))));
             end(id, effects);
         }
     }
@@ -123,14 +123,14 @@ public final class TlsMachine implements Machine {
                 case NEED_TASK -> {
                     for (Runnable task; (task = engine.getDelegatedTask()) != null; ) task.run();
                 }
-                case NEED_WRAP -> wrap(id, stream, NOTHING, effects);
+                case NEED_WRAP -> wrap(id, stream, EMPTY, effects);
                 default -> {
                     if (!unwrap(id, stream, nowNanos, effects)) return;
                 }
             }
             if (!stream.isAnnounced && engine.getHandshakeStatus() == SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING) {
                 stream.isAnnounced = true;
-                give(new Input.StreamConnected(id), nowNanos, effects);
+                deliver(new Input.StreamConnected(id), nowNanos, effects);
             }
         }
     }
@@ -153,7 +153,7 @@ public final class TlsMachine implements Machine {
         }
         switch (result.getStatus()) {
             case OK -> {
-                if (plain.position() > 0) give(new Input.StreamBytes(id, plain.flip()), nowNanos, effects);
+                if (plain.position() > 0) deliver(new Input.StreamBytes(id, plain.flip()), nowNanos, effects);
                 return result.bytesConsumed() > 0;
             }
             case BUFFER_UNDERFLOW -> {

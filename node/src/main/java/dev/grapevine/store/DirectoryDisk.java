@@ -19,23 +19,23 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link Disk} backed by a locked directory. The files are in its subdirectory {@code entries}. */
 final class DirectoryDisk implements Disk {
-    private static final boolean FORCES_DIRECTORIES = File.separatorChar == '/'; // Windows cannot fsync a directory
+    private static final boolean CAN_FSYNC_DIRECTORIES = File.separatorChar == '/'; // Windows cannot fsync a directory
 
     private final Path directory;
     private final Path files;
     private DirectoryLock lock;
-    private @Nullable Path written; // the current log file, to detect its removal
-    private @Nullable Object writtenIdentity;
+    private @Nullable Path logFile; // the current log file, to detect its removal
+    private @Nullable Object logFileIdentity;
 
     DirectoryDisk(Path directory) throws IOException {
         this.directory = directory;
         this.files = directory.resolve("entries");
-        this.lock = DirectoryLock.take(directory);
+        this.lock = DirectoryLock.acquire(directory);
         try {
             createPrivate(files);
-        } catch (IOException | RuntimeException | Error failed) {
+        } catch (IOException | RuntimeException | Error e) {
             lock.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -43,8 +43,8 @@ final class DirectoryDisk implements Disk {
     private static void createPrivate(Path folder) throws IOException {
         if (Files.isDirectory(folder)) return;
         Files.createDirectories(folder);
-        PosixFileAttributeView rights = Files.getFileAttributeView(folder, PosixFileAttributeView.class);
-        if (rights != null) rights.setPermissions(PosixFilePermissions.fromString("rwx------"));
+        PosixFileAttributeView permissions = Files.getFileAttributeView(folder, PosixFileAttributeView.class);
+        if (permissions != null) permissions.setPermissions(PosixFilePermissions.fromString("rwx------"));
     }
 
     /** Uses RandomAccessFile because a FileChannel is closed when a thread that uses it is interrupted. */
@@ -62,7 +62,7 @@ final class DirectoryDisk implements Disk {
         }
 
         @Override
-        public void force() throws IOException {
+        public void fsync() throws IOException {
             file.getFD().sync();
         }
 
@@ -74,13 +74,13 @@ final class DirectoryDisk implements Disk {
 
     @Override
     public boolean check() throws IOException {
-        boolean isThere = lock.confirm();
-        Path file = written;
-        if (isThere && (file == null || Objects.equals(identity(file), writtenIdentity))) return true;
-        written = null;
-        if (!isThere) {
+        boolean lockExists = lock.verify();
+        Path file = logFile;
+        if (lockExists && (file == null || Objects.equals(identity(file), logFileIdentity))) return true;
+        logFile = null;
+        if (!lockExists) {
             lock.close();
-            lock = DirectoryLock.take(directory);
+            lock = DirectoryLock.acquire(directory);
         }
         createPrivate(files);
         return false;
@@ -89,26 +89,26 @@ final class DirectoryDisk implements Disk {
     private static @Nullable Object identity(Path file) throws IOException {
         try {
             return DirectoryLock.identity(file);
-        } catch (NoSuchFileException none) {
+        } catch (NoSuchFileException e) {
             return null;
         }
     }
 
-    private void rely(Path file) throws IOException {
-        written = file;
-        writtenIdentity = identity(file);
+    private void trackLogFile(Path file) throws IOException {
+        logFile = file;
+        logFileIdentity = identity(file);
     }
 
     @Override
     public boolean wasUsed() {
-        return lock.wasThere();
+        return lock.existed();
     }
 
     @Override
     public @Nullable ReadableByteChannel read(String name) throws IOException {
         try {
             return FileChannel.open(files.resolve(name), StandardOpenOption.READ);
-        } catch (NoSuchFileException none) {
+        } catch (NoSuchFileException e) {
             return null;
         }
     }
@@ -125,11 +125,11 @@ final class DirectoryDisk implements Disk {
         Output file = new OpenFile(new RandomAccessFile(files.resolve(name).toFile(), "rw"));
         try {
             file.truncate(length);
-            rely(files.resolve(name));
+            trackLogFile(files.resolve(name));
             return file;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             file.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -139,22 +139,22 @@ final class DirectoryDisk implements Disk {
         Path target = files.resolve(to);
         try {
             Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        } catch (AtomicMoveNotSupportedException odd) {
+        } catch (AtomicMoveNotSupportedException e) {
             Files.move(source, target, StandardCopyOption.REPLACE_EXISTING);
         }
-        rely(target);
-        if (!FORCES_DIRECTORIES) return;
+        trackLogFile(target);
+        if (!CAN_FSYNC_DIRECTORIES) return;
         try (FileChannel folder = FileChannel.open(files, StandardOpenOption.READ)) {
             folder.force(true);
         }
     }
 
     @Override
-    public void keep(String name, String as) throws IOException {
+    public void preserve(String name, String as) throws IOException {
         Files.deleteIfExists(files.resolve(as));
         try {
             Files.createLink(files.resolve(as), files.resolve(name));
-        } catch (IOException | UnsupportedOperationException noLinks) {
+        } catch (IOException | UnsupportedOperationException e) {
             Files.copy(files.resolve(name), files.resolve(as));
         }
     }

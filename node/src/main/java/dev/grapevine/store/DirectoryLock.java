@@ -31,22 +31,22 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNED = ConcurrentHashMap.newKeySet(); // by this process
     private static final String SELF = describe(ProcessHandle.current());
-    private static final int MOST_BYTES = 1024;
+    private static final int MAX_FILE_BYTES = 1024;
     static final long LOCKED_AT = 1L << 40; // far beyond the contents, so that the lock never blocks a reader
 
     private final Path file;
     private final Object directoryIdentity;
     private final Object fileIdentity;
-    private final boolean wasThere;
-    private final RandomAccessFile open; // unlike a FileChannel, not closed by an interrupt
+    private final boolean existed;
+    private final RandomAccessFile handle; // unlike a FileChannel, not closed by an interrupt
 
     private DirectoryLock(
-            Path file, Object directoryIdentity, Object fileIdentity, boolean wasThere, RandomAccessFile open) {
+            Path file, Object directoryIdentity, Object fileIdentity, boolean existed, RandomAccessFile handle) {
         this.file = file;
         this.directoryIdentity = directoryIdentity;
         this.fileIdentity = fileIdentity;
-        this.wasThere = wasThere;
-        this.open = open;
+        this.existed = existed;
+        this.handle = handle;
     }
 
     /**
@@ -55,51 +55,51 @@ final class DirectoryLock implements AutoCloseable {
      * @param directory created if missing
      * @throws IOException if it is unusable or locked by another node
      */
-    static DirectoryLock take(Path directory) throws IOException {
+    static DirectoryLock acquire(Path directory) throws IOException {
         try {
             Files.createDirectories(directory);
             Object identity = identity(directory);
             if (!OWNED.add(identity)) throw inUse(directory, "of this process");
-            RandomAccessFile open = null;
+            RandomAccessFile handle = null;
             try {
                 Path file = directory.resolve("lock");
-                boolean wasThere = Files.exists(file);
+                boolean existed = Files.exists(file);
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)
                         .close(); // NIO has more specific exceptions than RandomAccessFile
-                open = new RandomAccessFile(file.toFile(), "rw");
-                FileLock lock = open.getChannel().tryLock(LOCKED_AT, 1, false);
+                handle = new RandomAccessFile(file.toFile(), "rw");
+                FileLock lock = handle.getChannel().tryLock(LOCKED_AT, 1, false);
                 Object fileIdentity = identity(file);
-                String owner = owner(open, fileIdentity);
+                String owner = owner(handle, fileIdentity);
                 if (lock == null || owner != null) throw inUse(directory, owner == null ? "" : owner);
-                open.setLength(0);
-                open.write(text(SELF, fileIdentity).getBytes(StandardCharsets.UTF_8));
-                return new DirectoryLock(file, identity, fileIdentity, wasThere, open);
-            } catch (IOException | RuntimeException | Error failed) {
-                if (open != null) open.close();
+                handle.setLength(0);
+                handle.write(contents(SELF, fileIdentity).getBytes(StandardCharsets.UTF_8));
+                return new DirectoryLock(file, identity, fileIdentity, existed, handle);
+            } catch (IOException | RuntimeException | Error error) {
+                if (handle != null) handle.close();
                 OWNED.remove(identity);
                 // Locked by a copy of this library in another class loader.
-                if (failed instanceof OverlappingFileLockException) throw inUse(directory, "of this process");
-                throw failed;
+                if (error instanceof OverlappingFileLockException) throw inUse(directory, "of this process");
+                throw error;
             }
-        } catch (FileSystemException failed) { // its message is often just the file name
-            throw new IOException(directory + " cannot be a node's directory: " + reason(failed), failed);
+        } catch (FileSystemException error) { // its message is often just the file name
+            throw new IOException(directory + " cannot be used as dataDirectory: " + reason(error), error);
         }
     }
 
-    static String reason(IOException failed) {
-        return switch (failed) {
+    static String reason(IOException error) {
+        return switch (error) {
             case FileAlreadyExistsException exists -> "it is a file";
             case AccessDeniedException denied -> "permission denied";
-            case NoSuchFileException nowhere -> "it cannot be made";
-            case DirectoryNotEmptyException full -> "it is a folder";
+            case NoSuchFileException missing -> "it cannot be created";
+            case DirectoryNotEmptyException full -> "it is a directory";
             case FileSystemException other -> String.valueOf(other.getReason());
-            default -> String.valueOf(failed.getMessage());
+            default -> String.valueOf(error.getMessage());
         };
     }
 
-    private static IOException inUse(Path directory, String whose) {
-        return new IOException(directory + " is in use by another node" + (whose.isEmpty() ? "" : " " + whose)
-                + ": give each node a directory of its own");
+    private static IOException inUse(Path directory, String holder) {
+        return new IOException(directory + " is in use by another node" + (holder.isEmpty() ? "" : " " + holder)
+                + ": give each node its own dataDirectory");
     }
 
     static Object identity(Path path) throws IOException {
@@ -111,34 +111,34 @@ final class DirectoryLock implements AutoCloseable {
         return process.pid() + " " + process.info().startInstant().orElse(Instant.EPOCH);
     }
 
-    private static String text(String process, Object fileIdentity) {
+    private static String contents(String process, Object fileIdentity) {
         return process + " " + fileIdentity;
     }
 
-    private static String named(RandomAccessFile open) throws IOException {
-        byte[] bytes = new byte[MOST_BYTES];
-        open.seek(0);
-        int length = open.read(bytes);
-        open.seek(0);
+    private static String readContents(RandomAccessFile handle) throws IOException {
+        byte[] bytes = new byte[MAX_FILE_BYTES];
+        handle.seek(0);
+        int length = handle.read(bytes);
+        handle.seek(0);
         return new String(bytes, 0, Math.max(0, length), StandardCharsets.UTF_8);
     }
 
     /** Describes the process named in the lock file; null if that is this process or is no longer running. */
-    private static @Nullable String owner(RandomAccessFile open, Object fileIdentity) throws IOException {
-        String named = named(open);
-        String pid = named.split(" ", 2)[0];
-        if (!pid.matches("[0-9]{1,18}") || named.equals(text(SELF, fileIdentity))) return null;
+    private static @Nullable String owner(RandomAccessFile handle, Object fileIdentity) throws IOException {
+        String contents = readContents(handle);
+        String pid = contents.split(" ", 2)[0];
+        if (!pid.matches("[0-9]{1,18}") || contents.equals(contents(SELF, fileIdentity))) return null;
         // A zombie process has no command.
         return ProcessHandle.of(Long.parseLong(pid))
                 .filter(process -> process.info().command().isPresent()
-                        && text(describe(process), fileIdentity).equals(named))
+                        && contents(describe(process), fileIdentity).equals(contents))
                 .map(process -> "in process " + pid)
                 .orElse(null);
     }
 
     /** Returns whether the lock file existed already. */
-    boolean wasThere() {
-        return wasThere;
+    boolean existed() {
+        return existed;
     }
 
     /**
@@ -147,21 +147,21 @@ final class DirectoryLock implements AutoCloseable {
      * @return false if the directory was deleted
      * @throws IOException if another process has taken the lock
      */
-    boolean confirm() throws IOException {
+    boolean verify() throws IOException {
         try {
             if (!identity(file).equals(fileIdentity)) return false;
-        } catch (NoSuchFileException removed) {
+        } catch (NoSuchFileException e) {
             return false;
         }
-        if (!named(open).equals(text(SELF, fileIdentity)))
-            throw new IOException("another process has taken " + file.getParent());
+        if (!readContents(handle).equals(contents(SELF, fileIdentity)))
+            throw new IOException("another process has locked " + file.getParent());
         return true;
     }
 
     @Override
     public void close() throws IOException {
-        try (open) {
-            open.setLength(0); // clears the PID, since this process may keep running
+        try (handle) {
+            handle.setLength(0); // clears the PID, since this process may keep running
         } finally {
             OWNED.remove(directoryIdentity);
         }

@@ -16,7 +16,7 @@ interface Disk extends AutoCloseable {
         void truncate(long length) throws IOException;
 
         /** Fsyncs the file. */
-        void force() throws IOException;
+        void fsync() throws IOException;
 
         @Override
         void close() throws IOException;
@@ -47,7 +47,7 @@ interface Disk extends AutoCloseable {
     void rename(String from, String to) throws IOException;
 
     /** Preserves a file's current contents under another name. */
-    void keep(String name, String as) throws IOException;
+    void preserve(String name, String as) throws IOException;
 
     /** Deletes a file if it exists. */
     void delete(String name) throws IOException;

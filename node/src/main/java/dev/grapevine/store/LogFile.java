@@ -5,26 +5,26 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Appends batches of {@link Records} to one file. */
+/** Appends batches of {@link RecordCodec} to one file. */
 final class LogFile implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
 
     private final Disk.Output out;
-    private final Records records;
+    private final RecordCodec records;
     private long size; // up to the end of the last complete batch
-    private boolean isForced;
+    private boolean isSynced;
     private boolean isBroken;
     private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private LogFile(Disk.Output out, long id, long size) {
         this.out = out;
-        records = new Records(id);
+        records = new RecordCodec(id);
         this.size = size;
     }
 
     static LogFile create(Disk disk, String name, long id) throws IOException {
-        LogFile file = new LogFile(disk.create(name), id, Records.FILE_HEAD_BYTES);
-        file.buffer.put(Records.fileHead(id));
+        LogFile file = new LogFile(disk.create(name), id, RecordCodec.FILE_HEADER_BYTES);
+        file.buffer.put(RecordCodec.fileHeader(id));
         return file;
     }
 
@@ -54,54 +54,54 @@ final class LogFile implements AutoCloseable {
     void append(Map<Key, byte @Nullable []> changes) throws IOException {
         if (changes.isEmpty()) return;
         long added = 0;
-        int left = changes.size();
+        int remaining = changes.size();
         try {
             for (Map.Entry<Key, byte @Nullable []> change : changes.entrySet()) {
                 byte[] value = change.getValue();
-                int kind = (value == null ? Records.REMOVE : Records.PUT) | (--left > 0 ? Records.MORE : 0);
+                int kind = (value == null ? RecordCodec.REMOVE : RecordCodec.PUT) | (--remaining > 0 ? RecordCodec.MORE : 0);
                 added += write(kind, change.getKey().bytes(), value);
             }
             flush();
             size += added;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             buffer.clear();
             try {
                 out.truncate(size);
-            } catch (IOException worse) {
-                failed.addSuppressed(worse);
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
                 isBroken = true;
             }
-            throw failed;
+            throw e;
         }
     }
 
     /** Marks the end of the initial snapshot and fsyncs the file. */
-    void end() throws IOException {
-        isForced = true; // the file is only renamed into place after the fsync
-        size += write(Records.END, Records.fileHead(id()), null);
+    void endSnapshot() throws IOException {
+        isSynced = true; // the file is only renamed into place after the fsync
+        size += write(RecordCodec.END, RecordCodec.fileHeader(id()), null);
         flush();
-        force();
+        fsync();
     }
 
     /** Fsyncs the file. */
-    void force() throws IOException {
+    void fsync() throws IOException {
         try {
-            out.force();
-            isForced = true;
-        } catch (IOException failed) {
+            out.fsync();
+            isSynced = true;
+        } catch (IOException e) {
             isBroken = true; // a failed fsync may drop dirty pages, so only a new file is safe
-            throw failed;
+            throw e;
         }
     }
 
     private int write(int kind, byte[] key, byte @Nullable [] value) throws IOException {
-        int size = Records.sizeBytes(key, value);
+        int size = RecordCodec.sizeBytes(key, value);
         if (size > buffer.remaining()) {
             flush();
             if (size > buffer.capacity()) buffer = ByteBuffer.allocate(size);
         }
-        records.write(buffer, isForced ? kind | Records.FORCED : kind, key, value);
-        isForced = false;
+        records.write(buffer, isSynced ? kind | RecordCodec.SYNCED : kind, key, value);
+        isSynced = false;
         return size;
     }
 
@@ -118,8 +118,8 @@ final class LogFile implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            if (isForced && !isBroken) {
-                write(Records.END, Records.fileHead(id()), null);
+            if (isSynced && !isBroken) {
+                write(RecordCodec.END, RecordCodec.fileHeader(id()), null);
                 flush();
             }
         } finally {

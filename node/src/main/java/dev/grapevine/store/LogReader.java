@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers a file of {@link Records}. A torn tail is discarded: an incomplete batch, and everything after unreadable
+ * Recovers a file of {@link RecordCodec}. A torn tail is discarded: an incomplete batch, and everything after unreadable
  * bytes that may never have been fsynced. Unreadable bytes that are known to have been fsynced are corruption; they are
  * skipped and reading continues.
  */
@@ -17,12 +17,12 @@ final class LogReader {
     private ByteBuffer window = ByteBuffer.allocate(1 << 16).flip(); // positioned at the next byte
     private long offset; // file offset of that byte
     private final List<Change> batch = new ArrayList<>();
-    private final List<Change> doubtful =
+    private final List<Change> unconfirmed =
             new ArrayList<>(); // found after unreadable bytes; valid only if those turn out to be corruption
-    private long good; // see Extent
-    private long start;
-    private long damaged;
-    private long unsound; // unreadable bytes not known to have been fsynced
+    private long validEnd; // see Extent
+    private long snapshotEnd;
+    private long corruptBytes;
+    private long unreadableBytes; // unreadable bytes not known to have been fsynced
 
     /** Receives the file's changes in order; a null value is a delete. */
     interface Sink {
@@ -32,12 +32,12 @@ final class LogReader {
     /**
      * What recovery found in a file.
      *
-     * @param goodBytes offset of the end of the last valid batch
-     * @param startBytes size of the initial snapshot
+     * @param validBytes offset of the end of the last valid batch
+     * @param snapshotBytes size of the initial snapshot
      * @param tornBytes discarded after the last valid batch
-     * @param damagedBytes corrupt bytes before it
+     * @param corruptBytes corrupt bytes before it
      */
-    record Extent(long goodBytes, long startBytes, long tornBytes, long damagedBytes) {}
+    record Extent(long validBytes, long snapshotBytes, long tornBytes, long corruptBytes) {}
 
     private record Change(byte[] key, byte @Nullable [] value) {}
 
@@ -55,13 +55,13 @@ final class LogReader {
      */
     static @Nullable Long id(ReadableByteChannel file, long from, @Nullable Long except) throws IOException {
         LogReader in = new LogReader(file);
-        if (in.has(Records.FILE_HEAD_BYTES) && Records.isOtherVersion(in.window, in.window.position()))
-            throw new IOException("was written by another version of this library; it is left as it is");
+        if (in.has(RecordCodec.FILE_HEADER_BYTES) && RecordCodec.isOtherVersion(in.window, in.window.position()))
+            throw new IOException("the log was written by another version of Grapevine and was left unchanged");
         while (in.offset < from && in.has(1)) in.skip((int) Math.min(from - in.offset, in.window.remaining()));
-        for (; in.has(Records.FILE_HEAD_BYTES); in.skip(in.isZero() ? 8 : 1)) {
-            int head = in.window.position();
-            if (!Records.isFileHead(in.window, head)) continue;
-            long id = in.window.getLong(head + 8);
+        for (; in.has(RecordCodec.FILE_HEADER_BYTES); in.skip(in.isZero() ? 8 : 1)) {
+            int header = in.window.position();
+            if (!RecordCodec.isFileHeader(in.window, header)) continue;
+            long id = in.window.getLong(header + 8);
             if (except == null || id != except) return id;
         }
         return null;
@@ -69,76 +69,76 @@ final class LogReader {
 
     static Extent read(ReadableByteChannel file, long id, Sink sink) throws IOException {
         LogReader in = new LogReader(file);
-        if (!in.has(Records.FILE_HEAD_BYTES)) return new Extent(0, 0, in.window.remaining(), 0);
-        int head = in.window.position();
-        boolean isDamaged = !Records.isFileHead(in.window, head) || in.window.getLong(head + 8) != id;
-        if (isDamaged) in.damaged = Records.FILE_HEAD_BYTES;
-        in.skip(Records.FILE_HEAD_BYTES);
-        in.good = in.offset;
-        Records records = new Records(id);
+        if (!in.has(RecordCodec.FILE_HEADER_BYTES)) return new Extent(0, 0, in.window.remaining(), 0);
+        int header = in.window.position();
+        boolean isCorrupt = !RecordCodec.isFileHeader(in.window, header) || in.window.getLong(header + 8) != id;
+        if (isCorrupt) in.corruptBytes = RecordCodec.FILE_HEADER_BYTES;
+        in.skip(RecordCodec.FILE_HEADER_BYTES);
+        in.validEnd = in.offset;
+        RecordCodec records = new RecordCodec(id);
         while (in.has(1)) in.next(records, sink);
-        if (in.start > 0) return new Extent(in.good, in.start, in.offset - in.good, in.damaged);
+        if (in.snapshotEnd > 0) return new Extent(in.validEnd, in.snapshotEnd, in.offset - in.validEnd, in.corruptBytes);
         // A file is renamed into place only after its snapshot is complete, so a missing end marker means corruption.
-        deliver(in.doubtful, sink);
+        deliver(in.unconfirmed, sink);
         deliver(in.batch, sink);
-        return new Extent(in.good, in.start, 0, Math.max(1, in.damaged + in.offset - in.good));
+        return new Extent(in.validEnd, in.snapshotEnd, 0, Math.max(1, in.corruptBytes + in.offset - in.validEnd));
     }
 
     /** Reads a record, or skips unreadable bytes. */
-    private void next(Records records, Sink sink) throws IOException {
+    private void next(RecordCodec records, Sink sink) throws IOException {
         int size = record(records);
         if (size == 0) {
-            if (unsound == 0) doubtful.addAll(batch); // the rest of this batch is missing
+            if (unreadableBytes == 0) unconfirmed.addAll(batch); // the rest of this batch is missing
             batch.clear();
             int skipped = isZero() ? 5 : 1; // no record starts with four zero bytes
             skip(skipped);
-            unsound += skipped;
+            unreadableBytes += skipped;
             return;
         }
-        byte kind = window.get(window.position() + Records.HEAD_BYTES);
-        if ((kind & Records.FORCED) != 0 && unsound > 0) {
-            deliver(doubtful, sink);
-            damaged += unsound;
-            unsound = 0;
+        byte kind = window.get(window.position() + RecordCodec.HEADER_BYTES);
+        if ((kind & RecordCodec.SYNCED) != 0 && unreadableBytes > 0) {
+            deliver(unconfirmed, sink);
+            corruptBytes += unreadableBytes;
+            unreadableBytes = 0;
         }
         Change change = change(size);
-        if ((kind & 15) != Records.END) batch.add(change);
-        else if (start == 0) start = offset; // later markers indicate a clean shutdown
-        if ((kind & Records.MORE) != 0) return;
-        if (unsound > 0) {
-            doubtful.addAll(batch);
+        if ((kind & 15) != RecordCodec.END) batch.add(change);
+        else if (snapshotEnd == 0) snapshotEnd = offset; // later markers indicate a clean shutdown
+        if ((kind & RecordCodec.MORE) != 0) return;
+        if (unreadableBytes > 0) {
+            unconfirmed.addAll(batch);
             batch.clear();
             return;
         }
         deliver(batch, sink);
-        good = offset;
+        validEnd = offset;
     }
 
     private static void deliver(List<Change> changes, Sink sink) {
-        changes.forEach(each -> sink.change(each.key, each.value));
+        changes.forEach(change -> sink.change(change.key, change.value));
         changes.clear();
     }
 
     /** Returns the size of the valid record at the current position; 0 if there is none. */
-    private int record(Records records) throws IOException {
-        if (!has(Records.HEAD_BYTES)) return 0;
+    private int record(RecordCodec records) throws IOException {
+        if (!has(RecordCodec.HEADER_BYTES)) return 0;
         int length = window.getInt(window.position());
-        if (length < Records.LEAST_BODY_BYTES || length > Records.MAX_BODY_BYTES) return 0;
+        if (length < RecordCodec.MIN_BODY_BYTES || length > RecordCodec.MAX_BODY_BYTES) return 0;
         if (window.getShort(window.position() + 4) != records.mark(length)) return 0;
-        int size = Records.HEAD_BYTES + length;
+        int size = RecordCodec.HEADER_BYTES + length;
         if (!has(size)) return 0;
-        int body = window.position() + Records.HEAD_BYTES;
+        int body = window.position() + RecordCodec.HEADER_BYTES;
         if (window.getInt(body - 4) != records.checksum(length, window, body)) return 0;
-        return (window.getShort(body + 1) & 0xFFFF) <= length - Records.LEAST_BODY_BYTES ? size : 0;
+        return (window.getShort(body + 1) & 0xFFFF) <= length - RecordCodec.MIN_BODY_BYTES ? size : 0;
     }
 
     private Change change(int size) {
-        int from = window.position() + Records.HEAD_BYTES;
+        int from = window.position() + RecordCodec.HEADER_BYTES;
         byte[] key = new byte[window.getShort(from + 1) & 0xFFFF];
         window.get(from + 3, key);
         byte[] value = null;
-        if ((window.get(from) & 15) != Records.REMOVE) {
-            value = new byte[size - Records.HEAD_BYTES - Records.LEAST_BODY_BYTES - key.length];
+        if ((window.get(from) & 15) != RecordCodec.REMOVE) {
+            value = new byte[size - RecordCodec.HEADER_BYTES - RecordCodec.MIN_BODY_BYTES - key.length];
             window.get(from + 3 + key.length, value);
         }
         skip(size);

@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
  * compacted: the map is written incrementally to a new file, which is fsynced and then atomically renamed. A reader or
  * backup therefore always sees a complete file.
  *
- * <p>Not thread-safe: {@link DurableLog} calls it from its writer thread.
+ * <p>Not thread-safe: {@link WriteAheadLog} calls it from its writer thread.
  */
 final class MapLog implements AutoCloseable {
     static final String LOG = "log";
-    static final String FRESH = "log.new";
-    static final String DAMAGED = "log.damaged";
+    static final String COMPACTING = "log.new";
+    static final String CORRUPT = "log.damaged";
 
     private static final Logger LOGGER = LoggerFactory.getLogger(MapLog.class);
 
@@ -29,19 +29,19 @@ final class MapLog implements AutoCloseable {
      *
      * @param since changes appended after the snapshot was taken
      */
-    private record Copy(LogFile to, Iterator<StorageRecord> rest, Map<Key, byte @Nullable []> since) {}
+    private record Compaction(LogFile to, Iterator<StorageRecord> remaining, Map<Key, byte @Nullable []> since) {}
 
     private final Disk disk;
-    private final long pieceBytes;
+    private final long stepBytes;
     private @Nullable LogFile log; // null after a failure, until a compaction has replaced it
-    private @Nullable Copy copy;
+    private @Nullable Compaction compaction;
     private long lastId;
-    private long copyAtBytes;
+    private long compactAtBytes;
 
-    /** @param pieceBytes minimum growth before a compaction, and the size of each compaction step */
-    MapLog(Disk disk, long pieceBytes) {
+    /** @param stepBytes minimum growth before a compaction, and the size of each compaction step */
+    MapLog(Disk disk, long stepBytes) {
         this.disk = disk;
-        this.pieceBytes = pieceBytes;
+        this.stepBytes = stepBytes;
     }
 
     /**
@@ -51,14 +51,14 @@ final class MapLog implements AutoCloseable {
      */
     Recovery open(Map<Key, byte[]> state) throws IOException {
         Long id = id(0, null);
-        if (id == null && !isThere()) return new Recovery(0, 0, disk.wasUsed());
+        if (id == null && !logExists()) return new Recovery(0, 0, disk.wasUsed());
         LogReader.Extent found = read(id, state);
         // The first page may be stale data of an older file. The apparently torn tail then contains the real header.
-        Long other = found.tornBytes() == 0 ? null : id(found.goodBytes(), id);
+        Long other = found.tornBytes() == 0 ? null : id(found.validBytes(), id);
         if (other != null) {
             Map<Key, byte[]> more = new LinkedHashMap<>();
             LogReader.Extent better = read(other, more);
-            if (better.goodBytes() > found.goodBytes()) {
+            if (better.validBytes() > found.validBytes()) {
                 found = better;
                 id = other;
                 state.clear();
@@ -66,14 +66,14 @@ final class MapLog implements AutoCloseable {
             }
         }
         if (id != null) lastId = id;
-        long damaged = id == null ? Math.max(1, found.tornBytes()) : found.damagedBytes();
-        if (damaged > 0) disk.keep(LOG, DAMAGED); // a compaction will replace it
-        else if (id != null) use(LogFile.append(disk, LOG, id, found.goodBytes()), found.startBytes());
-        deleteFresh(); // left over from a crash during compaction
-        return new Recovery(id == null ? 0 : found.tornBytes(), damaged, false);
+        long corruptBytes = id == null ? Math.max(1, found.tornBytes()) : found.corruptBytes();
+        if (corruptBytes > 0) disk.preserve(LOG, CORRUPT); // a compaction will replace it
+        else if (id != null) use(LogFile.append(disk, LOG, id, found.validBytes()), found.snapshotBytes());
+        deleteCompactionFile(); // left over from a crash during compaction
+        return new Recovery(id == null ? 0 : found.tornBytes(), corruptBytes, false);
     }
 
-    private boolean isThere() throws IOException {
+    private boolean logExists() throws IOException {
         try (ReadableByteChannel file = disk.read(LOG)) {
             return file != null;
         }
@@ -95,10 +95,10 @@ final class MapLog implements AutoCloseable {
         }
     }
 
-    /** @param startBytes size of the file's initial snapshot */
-    private void use(LogFile file, long startBytes) {
+    /** @param snapshotBytes size of the file's initial snapshot */
+    private void use(LogFile file, long snapshotBytes) {
         log = file;
-        copyAtBytes = startBytes + Math.max(pieceBytes, startBytes);
+        compactAtBytes = snapshotBytes + Math.max(stepBytes, snapshotBytes);
     }
 
     /**
@@ -109,7 +109,7 @@ final class MapLog implements AutoCloseable {
     void check() throws IOException {
         if (disk.check()) return;
         closeLog();
-        throw new IOException("somebody removed the files; all is written again");
+        throw new IOException("the log was deleted; rewriting it");
     }
 
     /** Returns whether appends reach the log. If not, changes are only durable once a compaction completes. */
@@ -118,13 +118,13 @@ final class MapLog implements AutoCloseable {
     }
 
     /** Returns whether a compaction is due. */
-    boolean shouldCopy() {
-        return copy == null && (log == null || log.size() >= copyAtBytes);
+    boolean shouldCompact() {
+        return compaction == null && (log == null || log.size() >= compactAtBytes);
     }
 
     /** Returns whether a compaction is in progress. */
-    boolean isCopying() {
-        return copy != null;
+    boolean isCompacting() {
+        return compaction != null;
     }
 
     /** Appends a batch of changes atomically; a null value is a delete. If this throws, none are stored. */
@@ -137,15 +137,15 @@ final class MapLog implements AutoCloseable {
                 if (to.isBroken()) closeLog();
             }
         }
-        if (copy != null) copy.since.putAll(changes);
+        if (compaction != null) compaction.since.putAll(changes);
     }
 
     /** Fsyncs the log. */
-    void force() throws IOException {
+    void fsync() throws IOException {
         LogFile to = log;
         if (to == null) return;
         try {
-            to.force();
+            to.fsync();
         } finally {
             if (to.isBroken()) closeLog();
         }
@@ -154,73 +154,73 @@ final class MapLog implements AutoCloseable {
     /**
      * Starts a compaction.
      *
-     * @param all a snapshot of the map that includes all changes appended so far
+     * @param snapshot a snapshot of the map that includes all changes appended so far
      */
-    void beginCopy(Iterator<StorageRecord> all) throws IOException {
-        giveUpCopy();
+    void startCompaction(Iterator<StorageRecord> snapshot) throws IOException {
+        abortCompaction();
         lastId = Math.max(lastId + 1, System.currentTimeMillis());
         try {
-            copy = new Copy(LogFile.create(disk, FRESH, lastId), all, new LinkedHashMap<>());
-        } catch (IOException failed) {
-            failedToCopy(failed);
+            compaction = new Compaction(LogFile.create(disk, COMPACTING, lastId), snapshot, new LinkedHashMap<>());
+        } catch (IOException e) {
+            onCompactionFailed(e);
         }
     }
 
     /** Performs one compaction step. Returns whether the compaction is complete and has replaced the log. */
-    boolean copy() throws IOException {
-        Copy now = copy;
-        if (now == null) return false;
+    boolean compactStep() throws IOException {
+        Compaction current = compaction;
+        if (current == null) return false;
         try {
-            Map<Key, byte @Nullable []> piece = new LinkedHashMap<>();
-            for (long bytes = 0; bytes < pieceBytes && now.rest.hasNext(); ) {
-                StorageRecord next = now.rest.next();
+            Map<Key, byte @Nullable []> batch = new LinkedHashMap<>();
+            for (long bytes = 0; bytes < stepBytes && current.remaining.hasNext(); ) {
+                StorageRecord next = current.remaining.next();
                 byte[] value = next.value();
-                piece.put(new Key(next.key()), value);
+                batch.put(new Key(next.key()), value);
                 bytes += next.key().length + (value == null ? 0 : value.length);
             }
-            now.to.append(piece);
-            if (now.rest.hasNext()) return false;
-            now.to.append(now.since);
-            now.to.end();
-        } catch (IOException failed) {
-            failedToCopy(failed);
+            current.to.append(batch);
+            if (current.remaining.hasNext()) return false;
+            current.to.append(current.since);
+            current.to.endSnapshot();
+        } catch (IOException e) {
+            onCompactionFailed(e);
             return false;
         }
         closeLog();
-        disk.rename(FRESH, LOG);
-        copy = null;
-        use(now.to, now.to.size());
+        disk.rename(COMPACTING, LOG);
+        compaction = null;
+        use(current.to, current.to.size());
         return true;
     }
 
     /**
      * A failed compaction, for example on a full disk, is not fatal while the current log works; it is retried later.
      */
-    private void failedToCopy(IOException failed) throws IOException {
-        giveUpCopy();
-        if (log == null) throw failed;
-        copyAtBytes = log.size() + pieceBytes;
-        LOGGER.warn("{}: the log cannot be shortened for now: {}", disk, failed.toString());
+    private void onCompactionFailed(IOException e) throws IOException {
+        abortCompaction();
+        if (log == null) throw e;
+        compactAtBytes = log.size() + stepBytes;
+        LOGGER.warn("{}: compaction failed, will retry: {}", disk, e.toString());
     }
 
     /** Aborts the compaction in progress, if any. */
-    void giveUpCopy() {
-        Copy half = copy;
-        copy = null;
-        if (half == null) return;
+    void abortCompaction() {
+        Compaction aborted = compaction;
+        compaction = null;
+        if (aborted == null) return;
         try {
-            half.to.close();
+            aborted.to.close();
         } catch (IOException ignored) {
             // it is deleted next
         }
-        deleteFresh();
+        deleteCompactionFile();
     }
 
-    private void deleteFresh() {
+    private void deleteCompactionFile() {
         try {
-            disk.delete(FRESH); // frees disk space
-        } catch (IOException later) {
-            LOGGER.debug("{}: {} is left behind", disk, FRESH, later);
+            disk.delete(COMPACTING); // frees disk space
+        } catch (IOException e) {
+            LOGGER.debug("{}: failed to delete {}", disk, COMPACTING, e);
         }
     }
 
@@ -236,7 +236,7 @@ final class MapLog implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        giveUpCopy();
+        abortCompaction();
         closeLog();
         disk.close();
     }

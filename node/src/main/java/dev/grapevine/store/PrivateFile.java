@@ -19,15 +19,15 @@ public final class PrivateFile {
 
     /** Replaces a file's content atomically. */
     public static void write(Path path, String text) throws IOException {
-        Path fresh = path.resolveSibling(path.getFileName() + ".new");
-        Files.deleteIfExists(fresh);
+        Path temp = path.resolveSibling(path.getFileName() + ".new");
+        Files.deleteIfExists(temp);
         Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        try (FileChannel out = FileChannel.open(fresh, options, ownerOnly())) {
+        try (FileChannel out = FileChannel.open(temp, options, ownerOnly())) {
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
             while (bytes.hasRemaining()) out.write(bytes);
             out.force(true);
         }
-        Files.move(fresh, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(temp, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static FileAttribute<?>[] ownerOnly() {

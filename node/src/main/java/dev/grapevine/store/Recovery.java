@@ -4,12 +4,12 @@ package dev.grapevine.store;
  * The result of recovering a log.
  *
  * @param tornBytes discarded at the end: an incomplete batch, or data that was never fsynced
- * @param damagedBytes corrupt bytes that had been fsynced; a copy of the file is kept
+ * @param corruptBytes corrupt bytes that had been fsynced; a copy of the file is kept
  * @param isMissing whether the directory was used before but the log file is missing
  */
-record Recovery(long tornBytes, long damagedBytes, boolean isMissing) {
+record Recovery(long tornBytes, long corruptBytes, boolean isMissing) {
     /** Returns whether the recovered map is a consistent snapshot of some point in time. */
-    boolean isWhole() {
-        return damagedBytes == 0 && !isMissing;
+    boolean isIntact() {
+        return corruptBytes == 0 && !isMissing;
     }
 }

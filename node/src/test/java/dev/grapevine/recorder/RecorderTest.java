@@ -94,7 +94,7 @@ class RecorderTest {
     @Test
     void aRecordingHoldsEveryInputWithItsOutcome() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
-        Machine machine = recorder.around(new Echo());
+        Machine machine = recorder.wrap(new Echo());
         datagrams(machine, 3, 5);
         give(machine, new Input.Paused(17), 100);
         recorder.close();
@@ -118,7 +118,7 @@ class RecorderTest {
     @Test
     void aCommandThatCannotBeRecordedIsNamedAndTheNextOneIsRecorded() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
-        Machine machine = recorder.around(new Echo());
+        Machine machine = recorder.wrap(new Echo());
         give(machine, new Input.CommandReceived(1, new Ask(new Thread())), 0);
         give(machine, new Input.CommandReceived(2, new Ask(List.of(1L, 2L))), 1);
         recorder.close();
@@ -132,7 +132,7 @@ class RecorderTest {
     @Test
     void anExceptionOfTheMachineIsRecordedAndThrown() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
-        Machine machine = recorder.around(new Echo());
+        Machine machine = recorder.wrap(new Echo());
         assertThatThrownBy(() -> give(machine, new Input.CommandReceived(1, new Ask("text")), 0))
                 .hasMessage("no texts");
         recorder.close();
@@ -143,8 +143,8 @@ class RecorderTest {
 
     @Test
     void theRingForgetsTheOldestInputsAndNamesItsFirst() throws IOException {
-        Recorder recorder = open(RecorderSettings.in(directory).withRingBytes(RecorderSettings.LEAST_RING_BYTES));
-        Machine machine = recorder.around(new Echo());
+        Recorder recorder = open(RecorderSettings.in(directory).withMaxBytes(RecorderSettings.MIN_BYTES));
+        Machine machine = recorder.wrap(new Echo());
         for (int i = 0; i < 40; i++) {
             datagrams(machine, 100, 1_000);
             recorder.flush(); // so that even a busy disk keeps up
@@ -154,7 +154,7 @@ class RecorderTest {
         assertThat(recorder.writtenBytes()).isGreaterThan(4_000_000);
         long bytes = 0;
         for (Path file : segments(recorder.folder())) bytes += Files.size(file);
-        assertThat(bytes).isBetween(RecorderSettings.LEAST_RING_BYTES * 3 / 4, RecorderSettings.LEAST_RING_BYTES);
+        assertThat(bytes).isBetween(RecorderSettings.MIN_BYTES * 3 / 4, RecorderSettings.MIN_BYTES);
         long number = -1;
         long first = -1;
         for (Entry entry : read(recorder.folder())) {
@@ -178,7 +178,7 @@ class RecorderTest {
         Consumer<Runnable> stuck = waiting::add;
         Recorder recorder =
                 Recorder.open(RecorderSettings.in(directory), "echo", "slow", 1, new Settings("", 0), stuck);
-        Machine machine = recorder.around(new Echo());
+        Machine machine = recorder.wrap(new Echo());
         datagrams(machine, 5_000, 1_000); // 5 MB, while 2 MiB may wait
         assertThat(recorder.lostInputs()).isGreaterThan(1_000);
         waiting.remove().run(); // the disk works again
@@ -208,11 +208,11 @@ class RecorderTest {
 
     @Test
     void earlierRecordingsAboveTheLimitAreDeletedOldestFirst() throws IOException {
-        RecorderSettings small = RecorderSettings.in(directory).withRingBytes(RecorderSettings.LEAST_RING_BYTES);
+        RecorderSettings small = RecorderSettings.in(directory).withMaxBytes(RecorderSettings.MIN_BYTES);
         List<Path> folders = new ArrayList<>();
         for (int start = 0; start < 4; start++) {
             Recorder recorder = open(small);
-            Machine machine = recorder.around(new Echo());
+            Machine machine = recorder.wrap(new Echo());
             for (int i = 0; i < 6; i++) {
                 datagrams(machine, 100, 1_000);
                 recorder.flush();
@@ -228,7 +228,7 @@ class RecorderTest {
 
     @Test
     void aTooSmallRingIsRefused() {
-        assertThatThrownBy(() -> RecorderSettings.in(directory).withRingBytes(1_000))
+        assertThatThrownBy(() -> RecorderSettings.in(directory).withMaxBytes(1_000))
                 .hasMessageContaining("a ring of 1000 bytes");
     }
 }

@@ -18,20 +18,20 @@ class HostNamesTest {
     void eachLookupSpellsTheNameInAnotherWay() {
         Set<String> spellings = new HashSet<>();
         for (int lookup = 0; lookup < 1000; lookup++) {
-            String spelling = HostNames.spelled("orders-0.shop.local", lookup);
+            String spelling = DnsResolver.varyCase("orders-0.shop.local", lookup);
             assertThat(spelling).isEqualToIgnoringCase("orders-0.shop.local");
             spellings.add(spelling);
         }
         assertThat(spellings).hasSize(1000);
-        assertThat(HostNames.spelled("db1", 0)).isEqualTo("db1");
+        assertThat(DnsResolver.varyCase("db1", 0)).isEqualTo("db1");
     }
 
     @Test
     void everySpellingHasTheSameAddresses() throws Exception {
-        HostNames names = new HostNames("test");
+        DnsResolver names = new DnsResolver("test");
         for (int lookup = 0; lookup < 3; lookup++) {
             CompletableFuture<List<Address>> answer = new CompletableFuture<>();
-            names.lookUp("node", "localhost", 7946, answer::complete);
+            names.resolve("node", "localhost", 7946, answer::complete);
             assertThat(answer.get(20, TimeUnit.SECONDS)).contains(Address.loopback(7946));
         }
         names.close();
@@ -39,19 +39,19 @@ class HostNamesTest {
 
     @Test
     void questionsDoNotPileUp() throws InterruptedException {
-        HostNames names = new HostNames("test");
+        DnsResolver names = new DnsResolver("test");
         CountDownLatch slow = new CountDownLatch(1);
         BlockingQueue<String> answers = new LinkedBlockingQueue<>();
         for (int i = 0; i < 4; i++) // all threads are busy
-        names.lookUp("busy", "localhost", i, found -> {
+        names.resolve("busy", "localhost", i, found -> {
             try {
                 slow.await();
             } catch (InterruptedException stop) {
                 Thread.currentThread().interrupt();
             }
         });
-        for (int i = 0; i < 100; i++) names.lookUp("a", "localhost", 7946, found -> answers.add("a"));
-        names.lookUp("b", "localhost", 7946, found -> answers.add("b"));
+        for (int i = 0; i < 100; i++) names.resolve("a", "localhost", 7946, found -> answers.add("a"));
+        names.resolve("b", "localhost", 7946, found -> answers.add("b"));
         slow.countDown();
         assertThat(List.of(answers.take(), answers.take())).containsExactlyInAnyOrder("a", "b");
         names.close();

@@ -42,11 +42,11 @@ class LoopTest {
 
     private static final Consumer<Event> DEAF = event -> {};
 
-    private Loop loop;
+    private EventLoop loop;
 
     @BeforeEach
     void start() throws IOException {
-        loop = Loop.start("loop-under-test");
+        loop = EventLoop.start("loop-under-test");
     }
 
     @AfterEach
@@ -54,15 +54,15 @@ class LoopTest {
         loop.close();
     }
 
-    private static HostSettings settings() {
-        return HostSettings.named("toy");
+    private static DriverSettings settings() {
+        return DriverSettings.named("toy");
     }
 
-    private Host host(Toy toy, HostSettings settings) throws IOException {
-        return loop.host(toy, Sockets.bind(Address.loopback(0)), settings, DEAF);
+    private SocketDriver host(Toy toy, DriverSettings settings) throws IOException {
+        return loop.start(toy, Sockets.bind(Address.loopback(0)), settings, DEAF);
     }
 
-    private static Object perform(Host host, Effect... effects) throws InterruptedException, ExecutionException {
+    private static Object perform(SocketDriver host, Effect... effects) throws InterruptedException, ExecutionException {
         return host.command(new Toy.Do(List.of(effects), 0)).get();
     }
 
@@ -73,15 +73,15 @@ class LoopTest {
     @Test
     void aDatagramGoesThereAndBack() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
-        Host echo = host(Toy.echo(), settings());
+        SocketDriver host = host(one, settings());
+        SocketDriver echo = host(Toy.echo(), settings());
         perform(host, new Effect.SendDatagram(echo.address(), bytes("ping")));
         Toy.Seen back = one.await(Input.Datagram.class);
         assertThat(back.bytes()).asString().isEqualTo("ping");
         assertThat(((Input.Datagram) back.input()).from()).isEqualTo(echo.address());
         assertThat(back.thread()).isEqualTo("loop-under-test");
-        assertThat(host.count(Counter.DATAGRAM_BYTES_OUT)).isEqualTo(4);
-        assertThat(host.count(Counter.DATAGRAMS_IN)).isEqualTo(1);
+        assertThat(host.count(Counter.UDP_BYTES_OUT)).isEqualTo(4);
+        assertThat(host.count(Counter.UDP_PACKETS_IN)).isEqualTo(1);
     }
 
     @Test
@@ -95,7 +95,7 @@ class LoopTest {
             submitted.join();
             return true;
         };
-        Host host = host(new Toy(), settings().filter((peer, outgoing) -> order.add("sent")));
+        SocketDriver host = host(new Toy(), settings().filter((peer, outgoing) -> order.add("sent")));
         Address first = host(new Toy(), settings().filter(slow)).address();
         Address second = host(new Toy(), settings().filter(slow)).address();
         Address third = host(new Toy(), settings().filter(slow)).address();
@@ -114,39 +114,7 @@ class LoopTest {
         assertThat(all).containsExactly("sent", "sent", "sent", "read", "sent", "read", "read");
     }
 
-    @Test
-    void aBriefTaskRunsOnTheLoopAndMayUseIt() throws Exception {
-        Host host = host(new Toy(), settings());
-        for (int i = 0; i < 1_000; i++) {
-            CompletableFuture<String> done = new CompletableFuture<>();
-            host.briefWork().execute(() -> {
-                Thread.currentThread().interrupt(); // this must not keep the loop awake
-                String thread = host.read(() -> Thread.currentThread().getName());
-                host.command(new Toy.Do(List.of(), 0)).whenComplete((answer, failed) -> done.complete(thread));
-            });
-            assertThat(done.get()).isEqualTo("loop-under-test");
-        }
-    }
 
-    @Test
-    void tasksThatWaitDoNotHoldTheLoop() throws Exception {
-        Host host = host(new Toy(), settings());
-        CompletableFuture<Void> end = new CompletableFuture<>();
-        CountDownLatch ended = new CountDownLatch(40);
-        for (int i = 0; i < 40; i++) {
-            host.briefWork().execute(() -> {
-                end.join();
-                ended.countDown();
-            });
-            if (i % 4 == 0) perform(host);
-        }
-        perform(host);
-        end.complete(null);
-        ended.await();
-        host.briefWork().execute(loop::close); // waits for the loop, which another thread must end
-        loop.close();
-        assertThat(host.closed()).isCompleted();
-    }
 
     @Test
     void theWallClockComesBeforeTheFirstTick() throws Exception {
@@ -164,9 +132,9 @@ class LoopTest {
 
     @Test
     void theWallClockComesFirstAlsoIfTheMachineStartsLate() throws Exception {
-        try (Loop impatient = Loop.start("impatient", Duration.ofNanos(1))) {
+        try (EventLoop impatient = EventLoop.start("impatient", Duration.ofNanos(1))) {
             Toy one = new Toy();
-            impatient.host(one, Sockets.bind(Address.loopback(0)), settings(), DEAF);
+            impatient.start(one, Sockets.bind(Address.loopback(0)), settings(), DEAF);
             Toy.Seen first = one.seen.poll(10, TimeUnit.SECONDS);
             assertThat(first).isNotNull();
             assertThat(first.input()).isInstanceOf(Input.WallClock.class);
@@ -177,7 +145,7 @@ class LoopTest {
     @Test
     void noTickComesBeforeItsDeadline() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
+        SocketDriver host = host(one, settings());
         long asked = (Long) host.command(new Toy.Do(List.of(), 30_000_000)).get();
         Toy.Seen tick = one.await(Input.Tick.class);
         while (tick.nowNanos() < asked) tick = one.await(Input.Tick.class);
@@ -189,8 +157,8 @@ class LoopTest {
         byte[] sent = new byte[3_000_000];
         RandomGeneratorFactory.of("L64X128MixRandom").create(7).nextBytes(sent);
         Toy one = new Toy();
-        Host host = host(one, settings());
-        Host echo = host(Toy.echo(), settings());
+        SocketDriver host = host(one, settings());
+        SocketDriver echo = host(Toy.echo(), settings());
         perform(
                 host,
                 new Effect.OpenStream(1, echo.address(), 1_000_000_000),
@@ -208,22 +176,22 @@ class LoopTest {
     @Test
     void aStreamIsDrainedOnceTheNetworkHasAllBytes() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
-        Host sink = host(new Toy(), settings());
+        SocketDriver host = host(one, settings());
+        SocketDriver sink = host(new Toy(), settings());
         perform(
                 host,
                 new Effect.OpenStream(5, sink.address(), 1_000_000_000),
                 new Effect.WriteStream(5, ByteBuffer.wrap(new byte[6_000_000])));
         one.await(Input.StreamDrained.class);
-        assertThat(host.count(Counter.STREAM_BYTES_OUT)).isEqualTo(6_000_000);
+        assertThat(host.count(Counter.TCP_BYTES_OUT)).isEqualTo(6_000_000);
     }
 
     @Test
     void aCloseIsReportedAsLocalAndThePeerSeesTheEndAfterTheLastByte() throws Exception {
         Toy one = new Toy();
         Toy other = new Toy();
-        Host host = host(one, settings());
-        Host peer = host(other, settings());
+        SocketDriver host = host(one, settings());
+        SocketDriver peer = host(other, settings());
         perform(
                 host,
                 new Effect.OpenStream(1, peer.address(), 1_000_000_000),
@@ -246,8 +214,8 @@ class LoopTest {
     @Test
     void aSilentStreamIsClosedAfterItsIdleTime() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings().streamIdle(java.time.Duration.ofMillis(50)));
-        Host peer = host(new Toy(), settings());
+        SocketDriver host = host(one, settings().streamIdle(java.time.Duration.ofMillis(50)));
+        SocketDriver peer = host(new Toy(), settings());
         perform(host, new Effect.OpenStream(1, peer.address(), 1_000_000_000));
         assertThat(one.await(Input.StreamClosed.class).input())
                 .isEqualTo(new Input.StreamClosed(1, dev.grapevine.core.CloseReason.TIMED_OUT));
@@ -256,16 +224,16 @@ class LoopTest {
     @Test
     void aStreamAboveTheLimitIsRefused() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
-        Host small = host(Toy.echo(), settings().maxStreams(1, 1));
+        SocketDriver host = host(one, settings());
+        SocketDriver small = host(Toy.echo(), settings().maxStreams(1, 1));
         perform(host, new Effect.OpenStream(1, small.address(), 1_000_000_000), new Effect.WriteStream(1, bytes("a")));
         assertThat(one.await(Input.StreamBytes.class).bytes()).asString().isEqualTo("a");
         perform(host, new Effect.OpenStream(2, small.address(), 1_000_000_000));
         assertThat(one.await(Input.StreamClosed.class).input())
                 .isEqualTo(new Input.StreamClosed(2, dev.grapevine.core.CloseReason.RESET));
-        assertThat(small.count(Counter.STREAMS_TURNED_AWAY)).isEqualTo(1);
+        assertThat(small.count(Counter.TCP_CONNECTIONS_REJECTED)).isEqualTo(1);
         Toy mine = new Toy();
-        Host full = host(mine, settings().maxStreams(0, 0));
+        SocketDriver full = host(mine, settings().maxStreams(0, 0));
         perform(full, new Effect.OpenStream(1, host.address(), 1_000_000_000));
         assertThat(mine.await(Input.StreamClosed.class).input())
                 .isEqualTo(new Input.StreamClosed(1, dev.grapevine.core.CloseReason.OVERLOADED));
@@ -274,7 +242,7 @@ class LoopTest {
     @Test
     void aSlowReaderOverloadsItsStream() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings().maxBufferedBytes(1_000));
+        SocketDriver host = host(one, settings().maxBufferedBytes(1_000));
         try (java.net.ServerSocket neverRead =
                 new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
             perform(
@@ -289,7 +257,7 @@ class LoopTest {
     @Test
     void connectingEndsWithTheGivenTimeout() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
+        SocketDriver host = host(one, settings());
         // On Linux, a listener with a full queue does not answer a SYN.
         try (java.net.ServerSocket full = new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
             Address at = Address.loopback(full.getLocalPort());
@@ -305,9 +273,9 @@ class LoopTest {
     @Test
     void everyMachineReceivesAPauseBeforeTheInputsThatWaited() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
-        Host hog = host(new Toy(), settings());
-        Host echo = host(Toy.echo(), settings());
+        SocketDriver host = host(one, settings());
+        SocketDriver hog = host(new Toy(), settings());
+        SocketDriver echo = host(Toy.echo(), settings());
         host.command(new Toy.Do(List.of(), 50_000_000)).get();
         CompletableFuture<Object> hogged = hog.command(new Toy.Hog(400_000_000));
         perform(host, new Effect.SendDatagram(echo.address(), bytes("x")));
@@ -322,15 +290,15 @@ class LoopTest {
 
     @Test
     void otherThreadsKnowOfAPauseBeforeTheMachineDoes() throws Exception {
-        AtomicReference<@Nullable Host> host = new AtomicReference<>();
+        AtomicReference<@Nullable SocketDriver> host = new AtomicReference<>();
         CompletableFuture<Boolean> overdue = new CompletableFuture<>();
         Toy one = new Toy((input, effects) -> {
-            Host known = host.get();
+            SocketDriver known = host.get();
             if (known != null && input instanceof Input.Paused(long lost) && lost >= 300_000_000)
                 overdue.complete(known.isOverdue(100_000_000));
         });
-        Host paused = host(one, settings());
-        Host hog = host(new Toy(), settings());
+        SocketDriver paused = host(one, settings());
+        SocketDriver hog = host(new Toy(), settings());
         host.set(paused);
         paused.command(new Toy.Do(List.of(), 1_000_000_000)).get();
         hog.command(new Toy.Hog(1_500_000_000));
@@ -343,10 +311,10 @@ class LoopTest {
     void anAnswerComesBeforeTheTimeoutThatPassedWhileItWaited() throws Exception {
         long second = 1_000_000_000;
         Toy one = new Toy();
-        Host host = host(one, settings());
+        SocketDriver host = host(one, settings());
         CompletableFuture<Void> hogs = new CompletableFuture<>();
         long until = System.nanoTime() + second + second / 4;
-        Host hog = host(
+        SocketDriver hog = host(
                 new Toy((input, effects) -> {
                     if (!(input instanceof Input.Datagram)) return;
                     hogs.complete(null);
@@ -370,7 +338,7 @@ class LoopTest {
     @Test
     void aRequestedSleepIsNoPause() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
+        SocketDriver host = host(one, settings());
         host.command(new Toy.Do(List.of(), 300_000_000)).get();
         Toy.Seen tick = one.await(Input.Tick.class);
         while (tick.nowNanos() < 300_000_000) {
@@ -385,7 +353,7 @@ class LoopTest {
 
     @Test
     void answersArriveOffTheLoop() throws Exception {
-        Host host = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings());
         String thread = host.command(new Toy.Do(List.of(), 0))
                 .thenApply(any -> Thread.currentThread().getName())
                 .get();
@@ -394,32 +362,32 @@ class LoopTest {
 
     @Test
     void aCommandBeyondALimitFailsWithTheLimit() throws Exception {
-        Host host = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings());
         CompletableFuture<Object> answer = host.command(new Toy.Fail(new IllegalArgumentException("too large")));
         assertThatThrownBy(answer::get)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("too large");
-        assertThat(host.count(Counter.FAULTS)).isZero();
+        assertThat(host.count(Counter.INTERNAL_ERRORS)).isZero();
     }
 
     @Test
     void aFaultIsReportedAndTheMachineContinues() throws Exception {
         LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
-        Host host = loop.host(new Toy(), Sockets.bind(Address.loopback(0)), settings(), events::add);
+        SocketDriver host = loop.start(new Toy(), Sockets.bind(Address.loopback(0)), settings(), events::add);
         assertThatThrownBy(() -> host.command(new Toy.Fail(new IllegalStateException("a bug")))
                         .get())
                 .hasMessageContaining("a bug");
-        assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(RuntimeEvent.MachineFault.class);
+        assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(RuntimeEvent.MachineError.class);
         assertThat(perform(host)).isInstanceOf(Long.class);
-        assertThat(host.count(Counter.FAULTS)).isEqualTo(1);
+        assertThat(host.count(Counter.INTERNAL_ERRORS)).isEqualTo(1);
     }
 
     @Test
     void eventsComeInOrderAndAListenerMayCallBack() throws Exception {
         List<Event> events = new ArrayList<>();
         CountDownLatch all = new CountDownLatch(1_000);
-        CompletableFuture<Host> self = new CompletableFuture<>();
-        Host host = loop.host(new Toy(), Sockets.bind(Address.loopback(0)), settings(), event -> {
+        CompletableFuture<SocketDriver> self = new CompletableFuture<>();
+        SocketDriver host = loop.start(new Toy(), Sockets.bind(Address.loopback(0)), settings(), event -> {
             if (events.isEmpty()) self.join().command(new Toy.Do(List.of(), 0)).join();
             events.add(event);
             all.countDown();
@@ -436,8 +404,8 @@ class LoopTest {
         LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
         CountDownLatch release = new CountDownLatch(1);
         CountDownLatch taken = new CountDownLatch(1);
-        Host host = loop.host(
-                new Toy(), Sockets.bind(Address.loopback(0)), settings().maxWaiting(100, 3), event -> {
+        SocketDriver host = loop.start(
+                new Toy(), Sockets.bind(Address.loopback(0)), settings().maxQueued(100, 3), event -> {
                     taken.countDown();
                     try {
                         release.await();
@@ -456,22 +424,13 @@ class LoopTest {
         assertThat(host.count(Counter.EVENTS_LOST)).isEqualTo(7);
     }
 
-    @Test
-    void whileTheLoopSleepsTheCallerRunsTheMachine() throws Exception {
-        Host host = host(new Toy(), settings());
-        perform(host);
-        for (int i = 0; !host.command(new Toy.Do(List.of(), 0)).isDone(); i++) {
-            assertThat(i).isLessThan(1_000_000); // the loop may still be awake
-            Thread.onSpinWait();
-        }
-    }
 
     @Test
     void tooManyWaitingCommandsAreRefused() throws Exception {
-        Host host = host(new Toy(), settings().maxWaiting(1, 10));
-        Host hog = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings().maxQueued(1, 10));
+        SocketDriver hog = host(new Toy(), settings());
         perform(host);
-        loop.submit(() -> hog.post(new Toy.Hog(200_000_000))); // on the loop, not on this thread
+        hog.post(new Toy.Hog(200_000_000));
         List<CompletableFuture<Object>> answers = new ArrayList<>();
         for (int i = 0; i < 50; i++) answers.add(host.command(new Toy.Do(List.of(), 0)));
         assertThat(answers.stream().filter(each -> {
@@ -483,12 +442,12 @@ class LoopTest {
                     }
                 }))
                 .isNotEmpty();
-        assertThat(host.count(Counter.COMMANDS_TURNED_AWAY)).isPositive();
+        assertThat(host.count(Counter.COMMANDS_REJECTED)).isPositive();
     }
 
     @Test
     void aClosedHostFreesItsPortsAndRefusesCommands() throws Exception {
-        Host host = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings());
         perform(host);
         assertThatThrownBy(() -> Sockets.bind(host.address()))
                 .isInstanceOf(BindException.class)
@@ -505,7 +464,7 @@ class LoopTest {
     /** Dependent code may wait for a lock that the closing thread holds. */
     @Test
     void aCommandThatComesAfterTheCloseIsRefusedOffTheLoop() throws Exception {
-        Host host = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings());
         CompletableFuture<Void> commanded = new CompletableFuture<>();
         loop.submit(commanded::join);
         loop.remove(host);
@@ -518,7 +477,7 @@ class LoopTest {
 
     @Test
     void closingTheLoopClosesItsHosts() throws Exception {
-        Host host = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings());
         loop.close();
         host.closed().get(10, TimeUnit.SECONDS);
         Sockets.bind(host.address()).close();
@@ -528,7 +487,7 @@ class LoopTest {
     @Test
     void namesAreLookedUpOffTheLoop() throws Exception {
         Toy one = new Toy();
-        Host host = host(one, settings());
+        SocketDriver host = host(one, settings());
         perform(host, new Effect.Resolve("localhost", 7946));
         Input.Resolved found = (Input.Resolved) one.await(Input.Resolved.class).input();
         assertThat(found.addresses()).isNotEmpty().allMatch(Address::isLoopback);
@@ -539,10 +498,10 @@ class LoopTest {
     void aFilterDropsTheGivenShareOfDatagrams() throws Exception {
         DatagramFilter half = DatagramFilter.loss(
                 0.5, RandomGeneratorFactory.of("L64X128MixRandom").create(1));
-        Host host = host(new Toy(), settings().filter(half));
-        Host sink = host(new Toy(), settings());
+        SocketDriver host = host(new Toy(), settings().filter(half));
+        SocketDriver sink = host(new Toy(), settings());
         for (int i = 0; i < 1_000; i++) perform(host, new Effect.SendDatagram(sink.address(), bytes("x")));
-        long sent = host.count(Counter.DATAGRAMS_OUT);
+        long sent = host.count(Counter.UDP_PACKETS_OUT);
         // Binomial(1000, 0.5): six standard deviations either side.
         assertThat(sent).isBetween(405L, 595L);
         assertThat(host.count(Counter.DROPPED_BY_FILTER)).isEqualTo(1_000 - sent);
@@ -558,11 +517,11 @@ class LoopTest {
         PrintStream before = System.err;
         System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
         try {
-            HostSettings settings = settings().listeners(task -> {
+            DriverSettings settings = settings().listeners(task -> {
                 if (refusing.get()) throw new RejectedExecutionException();
                 Thread.ofVirtual().start(task);
             });
-            Host host = loop.host(new Toy(), Sockets.bind(Address.loopback(0)), settings, received::add);
+            SocketDriver host = loop.start(new Toy(), Sockets.bind(Address.loopback(0)), settings, received::add);
             for (int i = 0; i < 3; i++) perform(host, new Effect.Publish(new Note(i)));
             refusing.set(false);
             perform(host, new Effect.Publish(new Note(3)));

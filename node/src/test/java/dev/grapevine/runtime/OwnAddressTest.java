@@ -24,12 +24,12 @@ class OwnAddressTest {
         ">169.254.2.2/24,"
     })
     void isThePrivateOneThatOthersReach(String addresses, String chosen) throws Exception {
-        List<OwnAddress> all = new ArrayList<>();
+        List<AddressSelector> all = new ArrayList<>();
         for (String each : addresses.split(" ")) {
             String[] parts = each.replace(">", "").split("/");
-            all.add(new OwnAddress(InetAddress.getByName(parts[0]), Integer.parseInt(parts[1]), each.startsWith(">")));
+            all.add(new AddressSelector(InetAddress.getByName(parts[0]), Integer.parseInt(parts[1]), each.startsWith(">")));
         }
-        OwnAddress best = OwnAddress.best(all);
+        AddressSelector best = AddressSelector.best(all);
         assertThat(best == null ? null : best.ip().getHostAddress()).isEqualTo(chosen);
     }
 }

@@ -14,9 +14,9 @@ class OwnNameTest {
     void findsInterfacesAndHosts() throws Exception {
         String loopback = NetworkInterface.getByInetAddress(InetAddress.getByName("127.0.0.1"))
                 .getName();
-        assertThat(OwnName.find(loopback, 7946).address()).isEqualTo(Address.loopback(7946));
-        assertThat(OwnName.find("localhost", 7946).address().isLoopback()).isTrue();
-        assertThatThrownBy(() -> OwnName.find("no-such-host.invalid", 7946))
+        assertThat(AdvertisedHost.find(loopback, 7946).address()).isEqualTo(Address.loopback(7946));
+        assertThat(AdvertisedHost.find("localhost", 7946).address().isLoopback()).isTrue();
+        assertThatThrownBy(() -> AdvertisedHost.find("no-such-host.invalid", 7946))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no known host");
     }
@@ -26,10 +26,10 @@ class OwnNameTest {
         Address one = Address.ipv4(1, 1);
         Address two = Address.ipv4(2, 1);
         List<List<Address>> answers = List.of(List.of(), List.of(two, one), List.of(), List.of(two));
-        OwnName name = new OwnName(answers::get, one);
-        assertThat(name.lookUp()).as("two addresses, ours among them").isFalse();
-        assertThat(name.lookUp()).as("the name server is down").isFalse();
-        assertThat(name.lookUp()).isTrue();
+        AdvertisedHost name = new AdvertisedHost(answers::get, one);
+        assertThat(name.refresh()).as("two addresses, ours among them").isFalse();
+        assertThat(name.refresh()).as("the name server is down").isFalse();
+        assertThat(name.refresh()).isTrue();
         assertThat(name.address()).isEqualTo(two);
     }
 }

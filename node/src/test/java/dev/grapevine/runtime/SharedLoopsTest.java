@@ -6,14 +6,14 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class SharedLoopsTest {
-    private final SharedLoops loops = new SharedLoops(2);
+    private final EventLoopPool loops = new EventLoopPool(2);
 
     @Test
     void nodesShareLoopsOnceEachProcessorHasOneAndALoopEndsWithItsLastNode() throws IOException {
-        Loop first = loops.take();
-        Loop second = loops.take();
+        EventLoop first = loops.acquire();
+        EventLoop second = loops.acquire();
         assertThat(second).isNotSameAs(first);
-        assertThat(loops.take()).isSameAs(first);
+        assertThat(loops.acquire()).isSameAs(first);
         loops.release(first);
         loops.release(second);
         assertThat(first.isOpen()).isTrue();
@@ -24,10 +24,10 @@ class SharedLoopsTest {
 
     @Test
     void aLoopThatBrokeGetsNoFurtherNodes() throws IOException {
-        Loop broken = loops.take();
-        Loop second = loops.take();
+        EventLoop broken = loops.acquire();
+        EventLoop second = loops.acquire();
         broken.close();
-        Loop third = loops.take();
+        EventLoop third = loops.acquire();
         assertThat(third).isNotIn(broken, second);
         loops.release(second);
         loops.release(third);

@@ -22,9 +22,9 @@ class DirectoryLockTest {
         try (Victim other = Victim.start(KillVictim.class, used, 0)) {
             other.line();
             Files.copy(used.resolve("lock"), copy.resolve("lock"));
-            assertThatThrownBy(() -> DirectoryLock.take(used)).hasMessageContaining("in use by another node");
-            try (DirectoryLock lock = DirectoryLock.take(copy)) {
-                assertThat(lock.confirm()).isTrue();
+            assertThatThrownBy(() -> DirectoryLock.acquire(used)).hasMessageContaining("in use by another node");
+            try (DirectoryLock lock = DirectoryLock.acquire(copy)) {
+                assertThat(lock.verify()).isTrue();
             }
         }
     }
@@ -45,9 +45,9 @@ class DirectoryLockTest {
         try (FileChannel theirs =
                 FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             theirs.lock(DirectoryLock.LOCKED_AT, 1, false);
-            assertThatThrownBy(() -> DirectoryLock.take(directory))
+            assertThatThrownBy(() -> DirectoryLock.acquire(directory))
                     .hasMessageContaining("in use by another node of this process");
         }
-        DirectoryLock.take(directory).close();
+        DirectoryLock.acquire(directory).close();
     }
 }

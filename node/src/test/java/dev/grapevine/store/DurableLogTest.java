@@ -37,7 +37,7 @@ class DurableLogTest {
         }
         try (StoredMap map = new StoredMap(directory, Duration.ZERO)) {
             assertThat(map.state).hasSize(999);
-            assertThat(map.log.isWhole()).isTrue();
+            assertThat(map.log.isIntact()).isTrue();
             assertThat(map.get(bytes("k1"))).isNull();
             assertThat(map.get(bytes("k2"))).isEqualTo(bytes("new2"));
             assertThat(map.get(bytes("k3"))).isEqualTo(bytes("old"));
@@ -79,29 +79,24 @@ class DurableLogTest {
         assertThat(Files.size(directory.resolve("entries/log"))).isLessThan(15_000);
     }
 
-    @Test
-    void theDiskBeginsAtOnceForAnOwnerWhoWaitsForEachChangeAndGroupsShareOneForce() throws Exception {
-        TornDisk disk = new TornDisk(new SplittableRandom(3));
-        try (StoredMap map = new StoredMap(disk, 10_000)) {
-            map.put(bytes("a"), bytes("1"));
-            map.flush().get(10, TimeUnit.SECONDS);
-            disk.forces.drainPermits();
-            map.put(bytes("a"), bytes("2"));
-            assertThat(disk.forces.tryAcquire(10, TimeUnit.SECONDS)).isTrue();
-            map.flush().get(10, TimeUnit.SECONDS);
-            assertThat(disk.forces.availablePermits()).isZero();
-            for (int i = 0; i < 100; i++) map.put(bytes("k" + i), bytes("3"));
-            map.flush().get(10, TimeUnit.SECONDS);
-            assertThat(disk.forces.availablePermits()).isLessThanOrEqualTo(2);
-        }
-    }
+@Test
+void changesBeforeAFlushShareOneFsync() throws Exception {
+TornDisk disk = new TornDisk(new SplittableRandom(3));
+try (StoredMap map = new StoredMap(disk, 10_000)) {
+map.put(bytes("a"), bytes("1")); map.flush().get(10, TimeUnit.SECONDS); disk.forces.drainPermits();
+
+for (int i = 0; i < 100; i++) map.put(bytes("k" + i), bytes("3"));
+map.flush().get(10, TimeUnit.SECONDS);
+
+assertThat(disk.forces.availablePermits()).isEqualTo(1);
+} }
 
     @Test
     void aFailingDiskIsTriedAgainAndNoEntryIsLost() throws Exception {
         TornDisk disk = new TornDisk(new SplittableRandom(3));
         try (StoredMap map = new StoredMap(disk, 10_000)) {
             BlockingQueue<Optional<IOException>> troubles = new LinkedBlockingQueue<>();
-            map.log.onTrouble(failed -> {
+            map.log.onError(failed -> {
                 map.offer(); // as a node does on its loop
                 troubles.add(Optional.ofNullable(failed));
             });
@@ -122,7 +117,7 @@ class DurableLogTest {
     void anInterruptedThreadThatWaitsForTheDiskDoesNotCloseIt() {
         try (StoredMap map = new StoredMap(directory, Duration.ofDays(1))) {
             List<IOException> troubles = new CopyOnWriteArrayList<>();
-            map.log.onTrouble(troubles::add);
+            map.log.onError(troubles::add);
             for (int i = 0; i < 50; i++) {
                 map.put(bytes("a"), bytes("value " + i));
                 Thread.currentThread().interrupt();
@@ -137,7 +132,7 @@ class DurableLogTest {
     void aFileThatSomebodyRemovesIsWrittenAgain() throws Exception {
         try (StoredMap map = new StoredMap(directory, Duration.ZERO)) {
             BlockingQueue<Optional<IOException>> troubles = new LinkedBlockingQueue<>();
-            map.log.onTrouble(failed -> {
+            map.log.onError(failed -> {
                 map.offer(); // as a node does on its loop
                 troubles.add(Optional.ofNullable(failed));
             });

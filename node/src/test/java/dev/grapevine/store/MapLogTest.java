@@ -74,7 +74,7 @@ public class MapLogTest {
         int count = history.find(state);
         while (history.changes.size() > count) history.changes.removeLast(); // these are lost, as they may be
         history.batches.tailSet(count, false).clear();
-        log.force(); // the changes that were read may not have been forced
+        log.fsync(); // the changes that were read may not have been forced
         if (log.isUsable()) history.certain = count;
         Map<Key, byte[]> unstored = new LinkedHashMap<>();
         while (true) {
@@ -92,25 +92,25 @@ public class MapLogTest {
             });
             unstored.putAll(batch);
             try {
-                if (log.shouldCopy()) log.beginCopy(StoredMap.all(state));
+                if (log.shouldCompact()) log.startCompaction(StoredMap.all(state));
                 boolean isUsable = log.isUsable();
                 log.append(unstored);
                 unstored.clear();
                 if (isUsable && !powerLost) history.certain = history.changes.size();
                 if (random.nextInt(3) == 0) {
-                    log.force();
+                    log.fsync();
                     if (log.isUsable()) history.certain = history.changes.size();
                 }
-                if (log.copy()) history.certain = history.changes.size();
+                if (log.compactStep()) history.certain = history.changes.size();
             } catch (IOException full) {
-                log.giveUpCopy();
+                log.abortCompaction();
             }
         }
     }
 
     private static void copy(MapLog log, Map<Key, byte[]> state) throws IOException {
-        log.beginCopy(StoredMap.all(state));
-        while (!log.copy()) {}
+        log.startCompaction(StoredMap.all(state));
+        while (!log.compactStep()) {}
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -166,14 +166,14 @@ public class MapLogTest {
                         (i + " of " + round).repeat(1 + random.nextInt(3)).getBytes(StandardCharsets.ISO_8859_1);
                 batch.put(key(i % 7), value);
                 state.putAll(batch);
-                if (log.shouldCopy()) copy(log, state);
+                if (log.shouldCompact()) copy(log, state);
                 else log.append(batch);
             }
             for (int i = random.nextInt(3); i >= 0; i--) disk.damage();
             Map<Key, byte[]> found = new LinkedHashMap<>();
             MapLog damaged = new MapLog(disk, 200);
             Recovery recovery = damaged.open(found);
-            assertThat(recovery.isWhole()).isEqualTo(damaged.isUsable());
+            assertThat(recovery.isIntact()).isEqualTo(damaged.isUsable());
             for (byte[] value : found.values()) assertThat(text(value)).matches("(([0-9]+) of " + round + ")+");
             if (!damaged.isUsable()) copy(damaged, found);
             Map<Key, byte[]> again = new LinkedHashMap<>();
@@ -194,7 +194,7 @@ public class MapLogTest {
         for (int i = 10; i < 20; i++) {
             state.put(key(i), new byte[random.nextInt(30)]);
             log.append(Map.of(key(i), state.get(key(i))));
-            log.force();
+            log.fsync();
         }
         log.close();
         byte[] whole = disk.bytes(MapLog.LOG).clone();
@@ -205,7 +205,7 @@ public class MapLogTest {
             Map<Key, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
             assertThat(found).as("bit %s", bit).hasSizeGreaterThanOrEqualTo(19);
-            assertThat(recovery.isWhole() && recovery.tornBytes() == 0)
+            assertThat(recovery.isIntact() && recovery.tornBytes() == 0)
                     .as("bit %s passes unnoticed", bit)
                     .isFalse();
             found.forEach((key, value) -> assertThat(value).isEqualTo(state.get(key)));
@@ -223,7 +223,7 @@ public class MapLogTest {
             if (file == 1) copy(log, Map.of()); // its id is a later one
             for (int i = 0; i < 40; i++) {
                 log.append(Map.of(key(i), new byte[20 + file]));
-                log.force();
+                log.fsync();
             }
             log.close();
             files[file] = disk.bytes(MapLog.LOG);
@@ -232,7 +232,7 @@ public class MapLogTest {
         TornDisk disk = new TornDisk(new SplittableRandom(2));
         disk.put(MapLog.LOG, files[1]);
         Map<Key, byte[]> found = new LinkedHashMap<>();
-        assertThat(new MapLog(disk, 1 << 20).open(found).isWhole()).isFalse();
+        assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
         assertThat(found).hasSizeGreaterThan(34);
         assertThat(found.values()).allMatch(value -> value.length == 21);
     }
@@ -265,7 +265,7 @@ public class MapLogTest {
             disk.put(MapLog.LOG, Arrays.copyOf(whole, cut));
             Map<Key, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
-            assertThat(recovery.isWhole()).isEqualTo(cut >= start);
+            assertThat(recovery.isIntact()).isEqualTo(cut >= start);
             assertThat(found).hasSizeGreaterThanOrEqualTo(records);
             assertThat(disk.bytes(MapLog.LOG)).hasSizeLessThanOrEqualTo(cut);
             records = found.size();

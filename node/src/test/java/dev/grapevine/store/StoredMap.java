@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /** A map in memory and its log. */
 public final class StoredMap implements AutoCloseable {
     final Map<Key, byte[]> state = new LinkedHashMap<>();
-    final DurableLog log;
+    final WriteAheadLog log;
 
     public StoredMap(Path directory, Duration sync) {
-        log = DurableLog.open(directory, sync, state);
+        log = WriteAheadLog.open(directory, sync, state);
     }
 
     StoredMap(Disk disk, long pieceBytes) throws IOException {
-        log = DurableLog.open(disk, Duration.ofDays(1), pieceBytes, state);
+        log = WriteAheadLog.open(disk, Duration.ofDays(1), pieceBytes, state);
     }
 
     public byte @Nullable [] get(byte[] key) {
@@ -38,7 +38,7 @@ public final class StoredMap implements AutoCloseable {
 
     /** Provides the whole map if the log wants it. */
     void offer() {
-        if (log.wantsAll()) log.offer(all(state));
+        if (log.needsSnapshot()) log.offerSnapshot(all(state));
     }
 
     static Iterator<StorageRecord> all(Map<Key, byte[]> state) {

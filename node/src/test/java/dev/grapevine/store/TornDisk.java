@@ -113,7 +113,7 @@ final class TornDisk implements Disk {
     }
 
     @Override
-    public void keep(String name, String as) throws IOException {
+    public void preserve(String name, String as) throws IOException {
         operation();
         put(as, files.get(name).bytes);
     }
@@ -156,7 +156,7 @@ final class TornDisk implements Disk {
             }
 
             @Override
-            public void force() throws IOException {
+            public void fsync() throws IOException {
                 operation();
                 file.forced = file.bytes.length;
                 forces.release();

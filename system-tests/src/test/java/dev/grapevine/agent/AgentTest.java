@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.http.Browser;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
@@ -551,7 +551,7 @@ class AgentTest {
                         "weight=0");
 
         try (Grapevine other = Grapevine.start("other", "127.0.0.1:" + a.node().port())) {
-            other.onCall("grapevine/view", call -> call.answer("no JSON"));
+            other.rpc().onRequest("grapevine/view", call -> call.respond("no JSON"));
             a.node().awaitMembers(2, Duration.ofSeconds(60));
             assertThat(await(a, "/v1/views", "members"))
                     .isEqualTo("[{\"members\":[\"a\"],\"doubts\":{},\"error\":\"\"}]");

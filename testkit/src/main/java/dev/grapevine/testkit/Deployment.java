@@ -11,11 +11,11 @@ import java.util.function.Function;
  * @param <A> the application type
  */
 public final class Deployment<A> {
-    private final Function<? super Grapevine, ? extends A> maker;
+    private final Function<? super Grapevine, ? extends A> factory;
     private final Map<Grapevine, A> running = new IdentityHashMap<>(); // never iterated
 
-    Deployment(Function<? super Grapevine, ? extends A> maker) {
-        this.maker = maker;
+    Deployment(Function<? super Grapevine, ? extends A> factory) {
+        this.factory = factory;
     }
 
     /**
@@ -30,6 +30,6 @@ public final class Deployment<A> {
     }
 
     void start(Grapevine node) {
-        running.put(node, maker.apply(node));
+        running.put(node, factory.apply(node));
     }
 }

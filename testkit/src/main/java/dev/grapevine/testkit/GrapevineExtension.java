@@ -33,14 +33,14 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
         GrapevineTest test = annotation(context);
-        if (test.nodes() < 1) throw new IllegalArgumentException("nodes = " + test.nodes() + " is below 1");
-        if (test.seeds() < 1) throw new IllegalArgumentException("seeds = " + test.seeds() + " is below 1");
-        Trial named = Trial.named(test.nodes());
-        if (named != null) return Stream.of(new Run(test, named, new AtomicBoolean()));
+        if (test.nodes() < 1) throw new IllegalArgumentException("nodes must be at least 1: " + test.nodes());
+        if (test.seeds() < 1) throw new IllegalArgumentException("seeds must be at least 1: " + test.seeds());
+        Trial requested = Trial.fromProperties(test.nodes());
+        if (requested != null) return Stream.of(new Invocation(test, requested, new AtomicBoolean()));
         AtomicBoolean failed = new AtomicBoolean();
         return Trial.seeds(test.firstSeed(), test.seeds())
                 .takeWhile(seed -> !failed.get()) // stop at the first failing seed
-                .mapToObj(seed -> new Run(test, new Trial(seed, test.nodes(), new TreeSet<>()), failed));
+                .mapToObj(seed -> new Invocation(test, new Trial(seed, test.nodes(), new TreeSet<>()), failed));
     }
 
     private static GrapevineTest annotation(ExtensionContext context) {
@@ -49,12 +49,12 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
     }
 
     /** The test invocation for one seed. */
-    private static final class Run
+    private static final class Invocation
             implements TestTemplateInvocationContext,
                     ParameterResolver,
                     TestExecutionExceptionHandler,
                     AfterTestExecutionCallback,
-                    Shrinking.Runs {
+                    Shrinker.Runner {
         private final GrapevineTest test;
         private final Trial first;
         private final AtomicBoolean failed;
@@ -62,7 +62,7 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
         private @Nullable SimulatedCluster cluster;
         private @Nullable ExtensionContext context;
 
-        Run(GrapevineTest test, Trial trial, AtomicBoolean failed) {
+        Invocation(GrapevineTest test, Trial trial, AtomicBoolean failed) {
             this.test = test;
             this.first = trial;
             this.trial = trial;
@@ -86,11 +86,11 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
 
         @Override
         public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-            SimulatedCluster made = new SimulatedCluster(
+            SimulatedCluster created = new SimulatedCluster(
                     trial.nodes(), trial.seed(), SimulatedCluster.settings(test.profile()), trial.without());
-            cluster = made;
-            if (test.joined()) made.awaitJoined();
-            return made;
+            cluster = created;
+            if (test.joined()) created.awaitJoined();
+            return created;
         }
 
         @Override
@@ -103,7 +103,7 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
             if (failure instanceof org.opentest4j.TestAbortedException) throw failure; // a failed assumption
             failed.set(true);
             this.context = context;
-            Shrinking shrinking = new Shrinking(context.getRequiredTestClass(), first, failure, faults(), this);
+            Shrinker shrinking = new Shrinker(context.getRequiredTestClass(), first, failure, faults(), this);
             if (System.getProperty(Trial.SEED) == null) shrinking.run();
             SeedFailure report = new SeedFailure(first.seed(), message(shrinking), shrinking.failure());
             if (!shrinking.failure().equals(failure))
@@ -111,7 +111,7 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
             throw report;
         }
 
-        private String message(Shrinking found) {
+        private String message(Shrinker found) {
             Trial smallest = found.smallest();
             StringBuilder text =
                     new StringBuilder(String.valueOf(found.failure().getMessage()));
@@ -127,28 +127,28 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
                     .append(" faults");
             if (!smallest.without().isEmpty())
                 text.append(" (of ").append(found.faults().size()).append(')');
-            if (found.tries() > 0) text.append(", after ").append(found.tries()).append(" tries to make it small");
+            if (found.attempts() > 0) text.append(", after ").append(found.attempts()).append(" shrink attempts");
             for (int i = 0; i < found.faults().size(); i++)
                 if (!smallest.without().contains(i))
                     text.append("\n  ").append(found.faults().get(i));
-            return text.append("\n  again: ")
+            return text.append("\n  reproduce with: ")
                     .append(smallest.properties(test.nodes()))
                     .toString();
         }
 
         @Override
         public @Nullable Throwable run(Trial smaller) {
-            ExtensionContext around = context;
-            if (around == null) throw new IllegalStateException("nothing has failed yet");
+            ExtensionContext current = context;
+            if (current == null) throw new IllegalStateException("nothing has failed yet");
             if (cluster != null) cluster.close();
             trial = smaller;
             cluster = null;
-            Method method = around.getRequiredTestMethod();
+            Method method = current.getRequiredTestMethod();
             try {
-                around.getExecutableInvoker().invoke(method, instance(around, method));
+                current.getExecutableInvoker().invoke(method, instance(current, method));
                 return null;
             } catch (Throwable thrown) {
-                if (thrown instanceof VirtualMachineError grave) throw grave;
+                if (thrown instanceof VirtualMachineError fatal) throw fatal;
                 // The test needs more nodes, so this shrink attempt is invalid.
                 for (Throwable cause = thrown; cause != null; cause = cause.getCause())
                     if (cause instanceof NoSuchNodeException) return null;
@@ -157,15 +157,15 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
         }
 
         // Returns a new test instance where possible, so that fields do not carry over between runs.
-        private static @Nullable Object instance(ExtensionContext around, Method method) {
+        private static @Nullable Object instance(ExtensionContext current, Method method) {
             if (Modifier.isStatic(method.getModifiers())) return null;
-            Class<?> type = around.getRequiredTestClass();
+            Class<?> type = current.getRequiredTestClass();
             boolean inner = type.isMemberClass() && !Modifier.isStatic(type.getModifiers());
             if (inner
-                    || around.getTestInstanceLifecycle().orElse(null)
+                    || current.getTestInstanceLifecycle().orElse(null)
                             == org.junit.jupiter.api.TestInstance.Lifecycle.PER_CLASS)
-                return around.getRequiredTestInstance();
-            return around.getExecutableInvoker().invoke(type.getDeclaredConstructors()[0]);
+                return current.getRequiredTestInstance();
+            return current.getExecutableInvoker().invoke(type.getDeclaredConstructors()[0]);
         }
 
         @Override

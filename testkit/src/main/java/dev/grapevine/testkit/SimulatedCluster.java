@@ -1,6 +1,6 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -35,22 +35,22 @@ import java.util.random.RandomGeneratorFactory;
  * the test starts itself are rejected, since they would not be deterministic.
  */
 public final class SimulatedCluster implements AutoCloseable {
-    private static final long LOOK_NANOS = 10_000_000;
+    private static final long POLL_NANOS = 10_000_000;
     private static final int SEEDS = 3;
 
     private final Simulation simulation;
     private final VirtualTime time;
     private final Map<Class<?>, Object> shared = new HashMap<>(); // never iterated
     private final SplittableGenerator random;
-    private final List<VirtualPlace> places = new ArrayList<>();
+    private final List<VirtualHost> hosts = new ArrayList<>();
     private final List<Grapevine> nodes = new ArrayList<>(); // the latest process of each host
     private final List<Deployment<?>> deployments = new ArrayList<>();
     private final List<String> faults = new ArrayList<>();
     private final Set<Integer> without;
-    private IntFunction<Builder> settings;
+    private IntFunction<Grapevine.Builder> settings;
 
-    SimulatedCluster(int size, long seed, IntFunction<Builder> settings, Set<Integer> without) {
-        if (size < 1) throw new IllegalArgumentException("a cluster of " + size + " nodes");
+    SimulatedCluster(int size, long seed, IntFunction<Grapevine.Builder> settings, Set<Integer> without) {
+        if (size < 1) throw new IllegalArgumentException("nodes must be at least 1: " + size);
         this.simulation = Simulation.of(seed);
         this.time = new VirtualTime(simulation);
         this.random = RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
@@ -60,7 +60,7 @@ public final class SimulatedCluster implements AutoCloseable {
         simulation.observe(new Observer() {
             @Override
             public void handled(long atNanos, Host host) {
-                VirtualDriver driver = places.get(host.index()).driver();
+                VirtualDriver driver = hosts.get(host.index()).driver();
                 if (driver != null) driver.handled();
             }
         });
@@ -75,8 +75,8 @@ public final class SimulatedCluster implements AutoCloseable {
         return new SimulatedCluster(nodes, seed, settings(Profile.LAN), Set.of());
     }
 
-    static IntFunction<Builder> settings(Profile profile) {
-        return number -> Grapevine.named("node-" + number).profile(profile);
+    static IntFunction<Grapevine.Builder> settings(Profile profile) {
+        return index -> Grapevine.builder("node-" + index).profile(profile);
     }
 
     // ---- nodes ----
@@ -92,9 +92,9 @@ public final class SimulatedCluster implements AutoCloseable {
      *
      * @throws NoSuchNodeException if the cluster is smaller, as it may be during shrinking
      */
-    public Grapevine node(int number) {
-        checkNumber(number);
-        return nodes.get(number);
+    public Grapevine node(int index) {
+        checkIndex(index);
+        return nodes.get(index);
     }
 
     /** Returns all nodes, up or down, by index. */
@@ -109,57 +109,57 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Adds a node, which starts now and joins. */
     public Grapevine add() {
-        places.add(new VirtualPlace(simulation, time, shared, random.split()));
-        return boot(places.size() - 1);
+        hosts.add(new VirtualHost(simulation, time, shared, random.split()));
+        return boot(hosts.size() - 1);
     }
 
     /**
      * Restarts all nodes with custom settings, which also apply to later starts.
      *
      * @param settings returns the builder for a node index; the cluster adds the seeds. Files in a {@link
-     *     Builder#directory} survive restarts
+     *     Grapevine.Builder#dataDirectory} survive restarts
      */
-    public void settings(IntFunction<Builder> settings) {
+    public void settings(IntFunction<Grapevine.Builder> settings) {
         this.settings = settings;
-        for (int i = 0; i < nodes.size(); i++) end(i);
+        for (int i = 0; i < nodes.size(); i++) terminate(i);
         for (int i = 0; i < nodes.size(); i++) boot(i);
     }
 
     /**
      * Creates an instance of your application on every node, including nodes that start later.
      *
-     * @param maker called with each node as it starts
+     * @param factory called with each node as it starts
      */
-    public <A> Deployment<A> deploy(Function<? super Grapevine, ? extends A> maker) {
-        Deployment<A> deployment = new Deployment<>(maker);
+    public <A> Deployment<A> deploy(Function<? super Grapevine, ? extends A> factory) {
+        Deployment<A> deployment = new Deployment<>(factory);
         deployments.add(deployment);
         for (Grapevine node : up()) deployment.start(node);
         return deployment;
     }
 
-    private Grapevine boot(int number) {
-        Builder builder = settings.apply(number);
-        for (int i = 0, left = SEEDS; i < places.size() && left > 0; i++) {
-            if (i == number) continue;
-            builder.seeds(places.get(i).address().toString());
+    private Grapevine boot(int index) {
+        Grapevine.Builder builder = settings.apply(index);
+        for (int i = 0, left = SEEDS; i < hosts.size() && left > 0; i++) {
+            if (i == index) continue;
+            builder.seeds(hosts.get(i).address().toString());
             left--;
         }
-        return places.get(number)
+        return hosts.get(index)
                 .start(() -> builder.start(node -> {
-                    if (number < nodes.size()) nodes.set(number, node);
+                    if (index < nodes.size()) nodes.set(index, node);
                     else nodes.add(node);
                     for (Deployment<?> deployment : deployments) deployment.start(node);
                 }));
     }
 
-    private void end(int number) {
-        VirtualDriver driver = places.get(number).driver();
-        if (driver != null) driver.vanish();
-        nodes.get(number).kill();
+    private void terminate(int index) {
+        VirtualDriver driver = hosts.get(index).driver();
+        if (driver != null) driver.markCrashed();
+        nodes.get(index).kill();
     }
 
-    private void checkNumber(int number) {
-        if (number < 0 || number >= nodes.size()) throw new NoSuchNodeException(number, nodes.size());
+    private void checkIndex(int index) {
+        if (index < 0 || index >= nodes.size()) throw new NoSuchNodeException(index, nodes.size());
     }
 
     // ---- time ----
@@ -171,7 +171,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Advances virtual time. */
     public void runFor(Duration time) {
-        this.time.pass(time);
+        this.time.advance(time);
     }
 
     /**
@@ -185,7 +185,7 @@ public final class SimulatedCluster implements AutoCloseable {
         return time.await(
                 () -> {
                     if (simulation.nowNanos() < Math.min(next[0], until)) return false;
-                    next[0] = simulation.nowNanos() + LOOK_NANOS;
+                    next[0] = simulation.nowNanos() + POLL_NANOS;
                     return condition.getAsBoolean();
                 },
                 limit);
@@ -218,63 +218,63 @@ public final class SimulatedCluster implements AutoCloseable {
     /**
      * Asserts liveness: runs until a condition holds, and fails if it does not hold in time.
      *
-     * @param claim describes the condition in the failure message
+     * @param description describes the condition in the failure message
      */
-    public void eventually(String claim, Duration within, BooleanSupplier condition) {
+    public void eventually(String description, Duration within, BooleanSupplier condition) {
         if (!runUntil(condition, within))
-            throw new AssertionError("not within " + within.toMillis() + " ms: " + claim + "\n" + describe());
+            throw new AssertionError("timed out after " + within.toMillis() + " ms: " + description + "\n" + describe());
     }
 
     /**
      * Asserts an invariant: advances virtual time and fails as soon as the condition is violated. It is checked at the
      * start and after every step of any node.
      *
-     * @param claim describes the condition in the failure message
+     * @param description describes the condition in the failure message
      */
-    public void always(String claim, Duration during, BooleanSupplier condition) {
+    public void always(String description, Duration during, BooleanSupplier condition) {
         if (time.await(() -> !condition.getAsBoolean(), during))
-            throw new AssertionError("does not hold at " + seconds() + ": " + claim + "\n" + describe());
+            throw new AssertionError("invariant violated at " + seconds() + ": " + description + "\n" + describe());
     }
 
     // ---- fault injection; faults are numbered, so that shrinking can skip them ----
 
     /** Kills a node's process, like {@code kill -9}. Does nothing if the node is down. */
-    public void crash(int number) {
-        if (fault("crashes", number)) end(number);
+    public void crash(int index) {
+        if (fault("crashes", index)) terminate(index);
     }
 
     /** Powers off a node's host, so that even TCP resets stop. Does nothing if the node is down. */
-    public void powerOff(int number) {
-        if (!fault("is off", number) || node(number).isClosed()) return;
-        simulation.powerOff(places.get(number).host());
-        end(number);
+    public void powerOff(int index) {
+        if (!fault("loses power", index) || node(index).isClosed()) return;
+        simulation.powerOff(hosts.get(index).host());
+        terminate(index);
     }
 
     /** Starts a node if it is down. Returns the running node. */
-    public Grapevine start(int number) {
-        return node(number).isClosed() ? boot(number) : node(number);
+    public Grapevine start(int index) {
+        return node(index).isClosed() ? boot(index) : node(index);
     }
 
     /** Crashes a node and starts it again. */
-    public void restart(int number) {
-        if (!fault("restarts", number)) return;
-        end(number);
-        boot(number);
+    public void restart(int index) {
+        if (!fault("restarts", index)) return;
+        terminate(index);
+        boot(index);
     }
 
     /** Freezes a node's process, like SIGSTOP, until {@link #resume}. */
-    public void pause(int number) {
-        if (fault("pauses", number)) simulation.pause(places.get(number).host());
+    public void pause(int index) {
+        if (fault("pauses", index)) simulation.pause(hosts.get(index).host());
     }
 
     /** Resumes a paused node. */
-    public void resume(int number) {
-        checkNumber(number);
-        simulation.resume(places.get(number).host());
+    public void resume(int index) {
+        checkIndex(index);
+        simulation.resume(hosts.get(index).host());
     }
 
-    private boolean fault(String what, int number) {
-        return fault(node(number).name() + " " + what);
+    private boolean fault(String description, int index) {
+        return fault(node(index).name() + " " + description);
     }
 
     /** Partitions these nodes from all others, in both directions. They can still reach each other. */
@@ -294,20 +294,20 @@ public final class SimulatedCluster implements AutoCloseable {
         return cut("one way: nothing from " + names(from) + " to " + names(to), new Cut.OneWay(bits(from), bits(to)));
     }
 
-    private static BitSet bits(int... numbers) {
+    private static BitSet bits(int... indexes) {
         BitSet bits = new BitSet();
-        for (int number : numbers) bits.set(number);
+        for (int index : indexes) bits.set(index);
         return bits;
     }
 
-    private String names(int... numbers) {
+    private String names(int... indexes) {
         List<String> names = new ArrayList<>();
-        for (int number : numbers) names.add(node(number).name());
+        for (int index : indexes) names.add(node(index).name());
         return names.toString();
     }
 
-    private Fault cut(String what, Cut cut) {
-        if (!fault(what)) return new Fault(() -> {});
+    private Fault cut(String description, Cut cut) {
+        if (!fault(description)) return new Fault(() -> {});
         simulation.network().cut(cut);
         return new Fault(() -> simulation.network().heal(cut));
     }
@@ -328,11 +328,11 @@ public final class SimulatedCluster implements AutoCloseable {
      *
      * @return false if shrinking skips it, in which case do not inject it
      */
-    public boolean fault(String what) {
-        int number = faults.size();
-        boolean happens = !without.contains(number);
-        faults.add("#" + number + " at " + seconds() + ": " + what + (happens ? "" : " (left out)"));
-        return happens;
+    public boolean fault(String description) {
+        int index = faults.size();
+        boolean injected = !without.contains(index);
+        faults.add("#" + index + " at " + seconds() + ": " + description + (injected ? "" : " (skipped)"));
+        return injected;
     }
 
     // ---- other ----
@@ -387,7 +387,7 @@ public final class SimulatedCluster implements AutoCloseable {
     /** Stops all nodes and their callbacks, and closes their files. {@link GrapevineTest} does this after each run. */
     @Override
     public void close() {
-        for (int i = 0; i < nodes.size(); i++) end(i);
+        for (int i = 0; i < nodes.size(); i++) terminate(i);
         time.close();
     }
 }

@@ -19,16 +19,16 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
         return new Trial(seed, nodes, without);
     }
 
-    Trial leavingOut(int fault) {
+    Trial skipping(int fault) {
         TreeSet<Integer> more = new TreeSet<>(without);
         more.add(fault);
         return new Trial(seed, nodes, more);
     }
 
     /** Returns the system properties that reproduce this run, as command-line arguments. */
-    String properties(int nodesOfTheTest) {
+    String properties(int defaultNodes) {
         StringBuilder text = new StringBuilder("-D" + SEED + "=" + seed);
-        if (nodes != nodesOfTheTest) text.append(" -D" + NODES + "=").append(nodes);
+        if (nodes != defaultNodes) text.append(" -D" + NODES + "=").append(nodes);
         if (!without.isEmpty()) {
             text.append(" -D" + WITHOUT + "=");
             String comma = "";
@@ -41,14 +41,14 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
     }
 
     /** Returns the run specified by system properties; null if no seed is set. */
-    static @org.jspecify.annotations.Nullable Trial named(int nodesOfTheTest) {
+    static @org.jspecify.annotations.Nullable Trial fromProperties(int defaultNodes) {
         String seed = System.getProperty(SEED);
         if (seed == null || seed.isBlank()) return null;
         TreeSet<Integer> without = new TreeSet<>();
-        for (String each : System.getProperty(WITHOUT, "").split(","))
-            if (!each.isBlank()) without.add((int) number(WITHOUT, each));
+        for (String index : System.getProperty(WITHOUT, "").split(","))
+            if (!index.isBlank()) without.add((int) number(WITHOUT, index));
         String nodes = System.getProperty(NODES);
-        return new Trial(number(SEED, seed), nodes == null ? nodesOfTheTest : (int) number(NODES, nodes), without);
+        return new Trial(number(SEED, seed), nodes == null ? defaultNodes : (int) number(NODES, nodes), without);
     }
 
     /**
@@ -56,18 +56,18 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
      * such as 101-200.
      */
     static LongStream seeds(long first, int count) {
-        String named = System.getProperty(SEEDS, "" + count);
-        int dash = named.indexOf('-');
-        if (dash < 0) return LongStream.range(first, first + number(SEEDS, named));
+        String value = System.getProperty(SEEDS, "" + count);
+        int dash = value.indexOf('-');
+        if (dash < 0) return LongStream.range(first, first + number(SEEDS, value));
         return LongStream.rangeClosed(
-                number(SEEDS, named.substring(0, dash)), number(SEEDS, named.substring(dash + 1)));
+                number(SEEDS, value.substring(0, dash)), number(SEEDS, value.substring(dash + 1)));
     }
 
     private static long number(String property, String text) {
         try {
             return Long.parseLong(text.strip());
-        } catch (NumberFormatException wrong) {
-            throw new IllegalArgumentException("-D" + property + "=" + text + ": " + text + " is no number", wrong);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException("-D" + property + "=" + text + ": not an integer", e);
         }
     }
 }

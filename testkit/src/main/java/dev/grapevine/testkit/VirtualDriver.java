@@ -8,7 +8,7 @@ import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.RuntimeEvent;
-import dev.grapevine.runtime.Tap;
+import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Reply;
 import dev.grapevine.sim.Simulation;
@@ -38,14 +38,14 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     private final String name;
     private final Machine machine;
     private final Consumer<? super Event> listener;
-    private final Tap tap;
+    private final MachineObserver observer;
     private final long startNanos;
     private final ArrayDeque<Event> events = new ArrayDeque<>();
-    private final Queue<Event> outside = new ConcurrentLinkedQueue<>();
-    private final Collection<CompletableFuture<Object>> open = new LinkedHashSet<>();
+    private final Queue<Event> external = new ConcurrentLinkedQueue<>();
+    private final Collection<CompletableFuture<Object>> pending = new LinkedHashSet<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private boolean delivering = true; // until open() is called
-    private boolean gone;
+    private boolean crashed;
 
     VirtualDriver(
             Simulation simulation,
@@ -54,14 +54,14 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             String name,
             Machine machine,
             Consumer<? super Event> listener,
-            Tap tap) {
+            MachineObserver observer) {
         this.simulation = simulation;
         this.time = time;
         this.host = host;
         this.name = name;
         this.machine = machine;
         this.listener = listener;
-        this.tap = tap;
+        this.observer = observer;
         this.startNanos = simulation.nowNanos();
     }
 
@@ -95,14 +95,14 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public long count(Counter counter) {
         Traffic traffic = host.traffic();
         return switch (counter) {
-            case DATAGRAMS_OUT -> traffic.datagramsSent();
-            case DATAGRAMS_IN -> traffic.datagramsReceived();
-            case DATAGRAM_BYTES_OUT ->
+            case UDP_PACKETS_OUT -> traffic.datagramsSent();
+            case UDP_PACKETS_IN -> traffic.datagramsReceived();
+            case UDP_BYTES_OUT ->
                 traffic.bytesSent()
                         - traffic.streamBytesSent()
                         - traffic.datagramsSent() * Traffic.DATAGRAM_HEADER_BYTES;
-            case STREAMS_OPENED -> traffic.streamsOpened();
-            case STREAM_BYTES_OUT -> traffic.streamBytesSent();
+            case TCP_CONNECTIONS_OPENED -> traffic.streamsOpened();
+            case TCP_BYTES_OUT -> traffic.streamBytesSent();
             default -> 0;
         };
     }
@@ -110,31 +110,31 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     @Override
     public CompletableFuture<Object> command(Command command) {
         time.check();
-        CompletableFuture<Object> answer = new VirtualFuture<>(time);
+        CompletableFuture<Object> future = new VirtualFuture<>(time);
         if (closed.isDone()) {
-            answer.completeExceptionally(new RejectedExecutionException(name + " is closed"));
-            return answer;
+            future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
+            return future;
         }
-        open.add(answer);
+        pending.add(future);
         Reply reply = simulation.command(host, command);
         // Deferred, since dependent stages may send commands while the machine is still handling this one.
-        reply.whenDone(() -> time.after(Duration.ZERO, this, "a follower of a future", () -> complete(answer, reply)));
-        return answer;
+        reply.whenDone(() -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
+        return future;
     }
 
-    private void complete(CompletableFuture<Object> answer, Reply reply) {
-        open.remove(answer);
-        String refusal = reply.refusal();
-        if (refusal == null) answer.complete(reply.result());
+    private void complete(CompletableFuture<Object> future, Reply reply) {
+        pending.remove(future);
+        String rejection = reply.refusal();
+        if (rejection == null) future.complete(reply.result());
         else
-            answer.completeExceptionally(
-                    reply.brokenLimit() == null ? new RejectedException(refusal) : reply.brokenLimit());
+            future.completeExceptionally(
+                    reply.brokenLimit() == null ? new RejectedException(rejection) : reply.brokenLimit());
     }
 
     @Override
-    public <T> T read(Supplier<T> question) {
+    public <T> T read(Supplier<T> reader) {
         time.check();
-        return question.get();
+        return reader.get();
     }
 
     @Override
@@ -146,18 +146,18 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
 
     /** Freezes virtual time until the external future completes, so that the run does not depend on its duration. */
     @Override
-    public <T> CompletableFuture<T> adopt(CompletableFuture<T> outside) {
+    public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
         time.check();
-        CompletableFuture<T> same = new VirtualFuture<>(time);
-        outside.handle((result, failed) -> failed == null ? same.complete(result) : same.completeExceptionally(failed))
+        CompletableFuture<T> wrapped = new VirtualFuture<>(time);
+        external.handle((result, error) -> error == null ? wrapped.complete(result) : wrapped.completeExceptionally(error))
                 .join();
-        return same;
+        return wrapped;
     }
 
     /** Called by a thread outside virtual time. The event is published after the machine's next input. */
     @Override
-    public void disk(@Nullable IOException failed) {
-        outside.add(RuntimeEvent.disk(failed));
+    public void reportDiskError(@Nullable IOException error) {
+        external.add(RuntimeEvent.disk(error));
     }
 
     @Override
@@ -172,7 +172,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     @Override
-    public Executor work() {
+    public Executor executor() {
         return task -> time.after(Duration.ZERO, this, "a handler of " + name, task);
     }
 
@@ -187,26 +187,26 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public void close() {
         if (closed.isDone()) return;
         if (host.machine() == machine) simulation.crash(host);
-        for (CompletableFuture<Object> answer : List.copyOf(open))
-            answer.completeExceptionally(new RejectedExecutionException(name + " is closed"));
-        open.clear();
+        for (CompletableFuture<Object> future : List.copyOf(pending))
+            future.completeExceptionally(new RejectedExecutionException(name + " is closed"));
+        pending.clear();
         closed.complete(null);
     }
 
     /** Marks the process as crashed: its callbacks neither start nor resume. */
-    void vanish() {
-        gone = true;
+    void markCrashed() {
+        crashed = true;
     }
 
     @Override
-    public boolean isGone() {
-        return gone;
+    public boolean hasCrashed() {
+        return crashed;
     }
 
     // Called while the machine is handling an input.
 
     void published(Event event) {
-        if (!tap.wants(event)) return;
+        if (!observer.wants(event)) return;
         events.add(event);
         if (!delivering) deliverSoon();
     }
@@ -225,7 +225,7 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     }
 
     void handled() {
-        for (Event event; (event = outside.poll()) != null; ) published(event);
-        tap.afterInput();
+        for (Event event; (event = external.poll()) != null; ) published(event);
+        observer.afterInput();
     }
 }

@@ -41,22 +41,22 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         Duration limit = Duration.of(timeout, unit.toChronoUnit());
         if (!isDone() && !time.await(this::isDone, limit))
-            throw new TimeoutException("nothing came within " + limit.toMillis() + " ms of virtual time");
+            throw new TimeoutException("timed out after " + limit.toMillis() + " ms of virtual time");
         return super.get();
     }
 
     @Override
     public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
-        return later(timeout, unit, () -> completeExceptionally(new TimeoutException()));
+        return schedule(timeout, unit, () -> completeExceptionally(new TimeoutException()));
     }
 
     @Override
     public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
-        return later(timeout, unit, () -> complete(value));
+        return schedule(timeout, unit, () -> complete(value));
     }
 
-    private CompletableFuture<T> later(long timeout, TimeUnit unit, Runnable end) {
-        if (!isDone()) time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a follower of a future", end);
+    private CompletableFuture<T> schedule(long timeout, TimeUnit unit, Runnable action) {
+        if (!isDone()) time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a dependent stage of a future", action);
         return this;
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VirtualTime {
     /** The timeout for waits that specify none. */
-    private static final Duration LONGEST_WAIT = Duration.ofHours(1);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
 
     private static final ExecutorService THREADS = new ThreadPoolExecutor(
             0,
@@ -33,14 +33,14 @@ final class VirtualTime {
     /** A process whose callbacks run here. */
     interface Process {
         /** Returns whether the process has crashed, after which none of its code runs. */
-        boolean isGone();
+        boolean hasCrashed();
     }
 
     /** Unwinds the callbacks of a crashed process. */
-    private static final class Gone extends Error {
+    private static final class ProcessCrashed extends Error {
         private static final long serialVersionUID = 1;
 
-        Gone() {
+        ProcessCrashed() {
             super("the process has crashed", null, false, false);
         }
     }
@@ -50,11 +50,11 @@ final class VirtualTime {
         final long untilNanos;
         final @Nullable Process process;
         final Semaphore turn = new Semaphore(0);
-        boolean isAsked;
+        boolean isEvaluating;
         boolean holds;
         volatile boolean interrupted;
 
-        /** Thrown to the waiter: the condition's exception, or {@link Gone}. */
+        /** Thrown to the waiter: the condition's exception, or {@link ProcessCrashed}. */
         @Nullable
         Throwable failure;
 
@@ -68,7 +68,7 @@ final class VirtualTime {
     private final Simulation simulation;
     private final List<Wait> waits = new ArrayList<>();
     private volatile Thread running = Thread.currentThread();
-    private @Nullable Process acting; // the process whose callback runs; null for the test
+    private @Nullable Process currentProcess; // the process whose callback runs; null for the test
     private @Nullable Throwable failure; // thrown by a callback or machine; rethrown in the test
     private boolean closed;
 
@@ -87,7 +87,7 @@ final class VirtualTime {
     }
 
     /** Advances virtual time. */
-    void pass(Duration time) {
+    void advance(Duration time) {
         await(() -> false, time);
     }
 
@@ -99,24 +99,24 @@ final class VirtualTime {
     boolean await(BooleanSupplier condition, Duration limit) {
         check();
         if (condition.getAsBoolean()) return true;
-        Wait wait = new Wait(condition, simulation.nowNanos() + limit.toNanos(), acting);
+        Wait wait = new Wait(condition, simulation.nowNanos() + limit.toNanos(), currentProcess);
         waits.add(wait);
         simulation.at(wait.untilNanos, () -> {}); // makes a step end exactly at the deadline
         THREADS.execute(this::run);
         try {
             wait.turn.acquire();
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             wait.interrupted = true;
             wait.turn.acquireUninterruptibly();
         }
         running = Thread.currentThread();
-        acting = wait.process;
-        if (wait.failure != null) throw VirtualTime.<RuntimeException>asItIs(wait.failure);
-        Throwable fault = failure;
-        if (fault != null && acting == null) {
+        currentProcess = wait.process;
+        if (wait.failure != null) throw VirtualTime.<RuntimeException>sneakyThrow(wait.failure);
+        Throwable error = failure;
+        if (error != null && currentProcess == null) {
             failure = null;
-            throw VirtualTime.<RuntimeException>asItIs(
-                    fault.fillInStackTrace()); // so that the stack trace points to the test
+            throw VirtualTime.<RuntimeException>sneakyThrow(
+                    error.fillInStackTrace()); // so that the stack trace points to the test
         }
         if (wait.interrupted) {
             Thread.currentThread().interrupt();
@@ -128,20 +128,20 @@ final class VirtualTime {
 
     /** Advances virtual time until a condition holds; throws after an hour. */
     void await(BooleanSupplier condition) {
-        if (!await(condition, LONGEST_WAIT))
-            throw new IllegalStateException("what was waited for did not come within an hour of virtual time");
+        if (!await(condition, DEFAULT_TIMEOUT))
+            throw new IllegalStateException("timed out after an hour of virtual time");
     }
 
     /** Runs a callback of a process, or of the test, after a delay. The callback may wait. */
-    void after(Duration delay, @Nullable Process process, String what, Runnable callback) {
-        simulation.after(delay, () -> call(process, what, callback));
+    void after(Duration delay, @Nullable Process process, String description, Runnable callback) {
+        simulation.after(delay, () -> call(process, description, callback));
     }
 
     /**
      * Returns an executor that runs tasks sequentially, at the current virtual time, on behalf of the current process.
      */
     Executor executor() {
-        Process process = acting;
+        Process process = currentProcess;
         return task -> after(Duration.ZERO, process, "an asynchronous task", task);
     }
 
@@ -152,66 +152,66 @@ final class VirtualTime {
     }
 
     /** Runs a callback now. An exception from the callback fails the test. */
-    void call(@Nullable Process process, String what, Runnable callback) {
-        if (process != null && process.isGone()) return;
-        Process before = acting;
-        acting = process;
+    void call(@Nullable Process process, String description, Runnable callback) {
+        if (process != null && process.hasCrashed()) return;
+        Process before = currentProcess;
+        currentProcess = process;
         try {
             callback.run();
-        } catch (Gone crashed) {
+        } catch (ProcessCrashed crashed) {
             // its process crashed, so there is nothing to report
-        } catch (Throwable fault) {
-            if ((process == null || !process.isGone()) && failure == null)
-                failure = new AssertionError(what + " threw " + fault, fault);
+        } catch (Throwable error) {
+            if ((process == null || !process.hasCrashed()) && failure == null)
+                failure = new AssertionError(description + " threw " + error, error);
         } finally {
-            acting = before;
+            currentProcess = before;
         }
     }
 
     // Steps the simulation until some thread's wait ends, and passes control to that thread.
     private void run() {
         running = Thread.currentThread();
-        acting = null;
+        currentProcess = null;
         while (true) {
-            Wait over = firstThatIsOver();
-            if (over != null) {
-                waits.remove(over);
-                over.turn.release();
+            Wait finished = firstFinished();
+            if (finished != null) {
+                waits.remove(finished);
+                finished.turn.release();
                 return;
             }
             try {
                 simulation.step();
-            } catch (Throwable fault) {
-                failure = fault;
+            } catch (Throwable error) {
+                failure = error;
             }
         }
     }
 
-    private @Nullable Wait firstThatIsOver() {
+    private @Nullable Wait firstFinished() {
         for (int i = 0; i < waits.size(); i++) { // by index, since a condition may itself wait and add an element
             Wait wait = waits.get(i);
-            if (!wait.isAsked && isOver(wait)) return wait;
+            if (!wait.isEvaluating && isFinished(wait)) return wait;
         }
         return null;
     }
 
-    private boolean isOver(Wait wait) {
-        boolean isGone = closed ? wait != waits.getLast() : wait.process != null && wait.process.isGone();
-        if (isGone) wait.failure = new Gone();
-        if (isGone || wait.interrupted || wait.process == null && failure != null) return true;
-        wait.isAsked = true;
+    private boolean isFinished(Wait wait) {
+        boolean hasCrashed = closed ? wait != waits.getLast() : wait.process != null && wait.process.hasCrashed();
+        if (hasCrashed) wait.failure = new ProcessCrashed();
+        if (hasCrashed || wait.interrupted || wait.process == null && failure != null) return true;
+        wait.isEvaluating = true;
         try {
             wait.holds = wait.condition.getAsBoolean();
-        } catch (Throwable fault) {
-            wait.failure = fault;
+        } catch (Throwable error) {
+            wait.failure = error;
         } finally {
-            wait.isAsked = false;
+            wait.isEvaluating = false;
         }
         return wait.holds || wait.failure != null || simulation.nowNanos() >= wait.untilNanos;
     }
 
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // to throw a checked exception as it is
-    private static <T extends Throwable> T asItIs(Throwable failure) throws T {
+    private static <T extends Throwable> T sneakyThrow(Throwable failure) throws T {
         throw (T) failure;
     }
 }

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 class CaughtUpTest {
     @GrapevineTest(nodes = 6, seeds = 4)
     void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
-        for (int i = 0; i < 2000; i++) cluster.node(i % 6).latest("config").put("key-" + i, "value " + i);
-        cluster.node(1).latest("config").put("large", "x".repeat(300_000));
+        for (int i = 0; i < 2000; i++) cluster.node(i % 6).state().lwwMap("config").put("key-" + i, "value " + i);
+        cluster.node(1).state().lwwMap("config").put("large", "x".repeat(300_000));
         cluster.node(2).gossip("a rumor");
         cluster.node(3).topic("orders").publish("a message");
         cluster.runFor(Duration.ofSeconds(5));
@@ -21,36 +21,36 @@ class CaughtUpTest {
 
         Grapevine late = cluster.add();
         List<String> heard = new ArrayList<>();
-        late.onRumor(rumor -> heard.add(rumor.text()));
-        late.topic("orders").subscribe(message -> heard.add(message.text()));
+        late.onRumor(rumor -> heard.add(rumor.asString()));
+        late.topic("orders").subscribe(message -> heard.add(message.asString()));
         Fault split = cluster.partition(6);
-        CompletableFuture<Void> caughtUp = late.awaitCaughtUp(Duration.ofMinutes(5));
+        CompletableFuture<Void> caughtUp = late.initialSync(Duration.ofMinutes(5));
         cluster.runFor(Duration.ofSeconds(3));
         assertThat(caughtUp).isNotDone();
         split.heal();
-        for (int i = 0; i < 100; i++) cluster.node(i % 6).latest("config").put("later-" + i, "value");
+        for (int i = 0; i < 100; i++) cluster.node(i % 6).state().lwwMap("config").put("later-" + i, "value");
 
         cluster.await(caughtUp);
         for (int i = 0; i < 2000; i++)
-            assertThat(late.latest("config").text("key-" + i)).contains("value " + i);
-        assertThat(late.latest("config").text("large")).isPresent();
+            assertThat(late.state().lwwMap("config").getString("key-" + i)).contains("value " + i);
+        assertThat(late.state().lwwMap("config").getString("large")).isPresent();
         assertThat(heard).containsExactlyInAnyOrder("a rumor", "a message");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aNodeWithoutSeedsIsReadyAtOnceAndALostOneSaysWhyNot(SimulatedCluster cluster) {
-        cluster.await(cluster.node(0).awaitCaughtUp(Duration.ofSeconds(1)));
+        cluster.await(cluster.node(0).initialSync(Duration.ofSeconds(1)));
         Grapevine late = cluster.add();
         cluster.partition(1);
-        assertThatThrownBy(() -> cluster.await(late.awaitCaughtUp(Duration.ofSeconds(9))))
+        assertThatThrownBy(() -> cluster.await(late.initialSync(Duration.ofSeconds(9))))
                 .hasMessageContaining("no seed has answered");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aNodeThatAsksWhileItStartsWaitsForItsSeeds(SimulatedCluster cluster) {
-        cluster.node(0).latest("config").put("mode", "blue").join();
-        var seen = cluster.deploy(node -> node.awaitCaughtUp(Duration.ofSeconds(9))
-                .thenApply(ready -> node.latest("config").text("mode")));
+        cluster.node(0).state().lwwMap("config").put("mode", "blue").join();
+        var seen = cluster.deploy(node -> node.initialSync(Duration.ofSeconds(9))
+                .thenApply(ready -> node.state().lwwMap("config").getString("mode")));
         assertThat(seen.on(cluster.add()).join()).contains("blue");
     }
 

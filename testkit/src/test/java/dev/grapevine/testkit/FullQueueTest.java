@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.runtime.Place;
-import dev.grapevine.runtime.World;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.Environment;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -26,12 +26,12 @@ class FullQueueTest {
 
     /** Adds a member whose queue is full while {@link #isFull} is set. */
     private Grapevine addCrowded(SimulatedCluster cluster) {
-        Deployment<World> worlds = cluster.deploy(node -> World.current());
+        Deployment<Environment> worlds = cluster.deploy(node -> Environment.current());
         Grapevine replaced = cluster.add();
-        VirtualPlace host = (VirtualPlace) worlds.on(replaced);
+        VirtualHost host = (VirtualHost) worlds.on(replaced);
         replaced.kill();
         cluster.runFor(Duration.ofMillis(1));
-        World world = (name, bind) -> proxy(Place.class, (self, method, arguments) -> {
+        Environment world = (name, bind) -> proxy(Binding.class, (self, method, arguments) -> {
             Object result = method.invoke(host, arguments);
             return result instanceof Driver driver ? crowded(driver) : result;
         });
@@ -63,7 +63,7 @@ class FullQueueTest {
         isFull = true;
         cluster.node(1).close();
         cluster.runFor(WHILE);
-        assertThat(other.isSettled()).isFalse();
+        assertThat(other.isStable()).isFalse();
         isFull = false;
         cluster.runFor(Duration.ofSeconds(2));
         assertThat(KEYS).allMatch(key -> crowded.owns(key) != other.owns(key));
@@ -76,16 +76,16 @@ class FullQueueTest {
         Ring ring = cluster.node(0).ring("r");
         cluster.runFor(WHILE);
         isFull = false;
-        cluster.eventually("it settles", Duration.ofSeconds(2), ring::isSettled);
+        cluster.eventually("it settles", Duration.ofSeconds(2), ring::isStable);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aHandlerThatWasTurnedAwayCanBeAddedLater(SimulatedCluster cluster) {
         Grapevine node = addCrowded(cluster);
         isFull = true;
-        assertThatThrownBy(() -> node.onCall("h", call -> {})).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> node.rpc().onRequest("h", call -> {})).isInstanceOf(RejectedExecutionException.class);
         isFull = false;
-        node.onCall("h", call -> call.answer("here"));
-        assertThat(cluster.node(0).ask(node.name(), "h", "").join().text()).isEqualTo("here");
+        node.rpc().onRequest("h", call -> call.respond("here"));
+        assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString()).isEqualTo("here");
     }
 }

@@ -31,7 +31,7 @@ class HandOverTest {
 
     private void noteGains(SimulatedCluster cluster, String key) {
         for (int i = 1; i < 3; i++)
-            cluster.node(i).ring("r").onGain(keys -> {
+            cluster.node(i).ring("r").onAssigned(keys -> {
                 if (keys.test(key)) story.add("gained");
             });
     }
@@ -40,7 +40,7 @@ class HandOverTest {
     void aNodeThatLeavesHandsOverFirst(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         noteGains(cluster, key);
-        cluster.node(0).ring("r").onLoss(keys -> {
+        cluster.node(0).ring("r").onRevoked(keys -> {
             cluster.runFor(Duration.ofSeconds(5));
             story.add("released");
         });
@@ -60,11 +60,11 @@ class HandOverTest {
     void theNextOwnerWaitsForACallThatRuns(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         noteGains(cluster, key);
-        cluster.node(0).onCall("r", call -> {
+        cluster.node(0).rpc().onRequest("r", call -> {
             cluster.runFor(Duration.ofSeconds(5));
             story.add("handled");
         });
-        var answer = cluster.node(1).askOwner("r", key, "");
+        var answer = cluster.node(1).rpc().requestOwner("r", key, "");
         cluster.runFor(Duration.ofSeconds(1));
         cluster.node(0).close();
         cluster.runFor(Duration.ofSeconds(5));
@@ -88,12 +88,12 @@ class HandOverTest {
     void aHandlerMayCloseItsNode(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         noteGains(cluster, key);
-        cluster.node(0).onCall("r", call -> {
+        cluster.node(0).rpc().onRequest("r", call -> {
             cluster.node(0).close();
             cluster.runFor(Duration.ofSeconds(3));
             story.add("handled");
         });
-        assertThat(cluster.node(1).askOwner("r", key, "").join().member()).isEqualTo("node-0");
+        assertThat(cluster.node(1).rpc().requestOwner("r", key, "").join().member()).isEqualTo("node-0");
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(story).containsExactly("handled", "gained");
         assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
@@ -102,7 +102,7 @@ class HandOverTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aListenerMayCloseItsNode(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
-        cluster.node(0).ring("r").onLoss(keys -> cluster.node(0).close());
+        cluster.node(0).ring("r").onRevoked(keys -> cluster.node(0).close());
         cluster.add();
         cluster.runFor(Duration.ofSeconds(10));
         assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);
@@ -125,7 +125,7 @@ class HandOverTest {
 
     private void beginSlowClose(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
-        cluster.node(0).ring("r").onLoss(keys -> {
+        cluster.node(0).ring("r").onRevoked(keys -> {
             cluster.runFor(Duration.ofSeconds(30));
             story.add("released");
         });
@@ -137,10 +137,10 @@ class HandOverTest {
     void aNodeThatHasStoppedOwnsNothing(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         Ring ring = cluster.node(0).ring("r");
-        ring.onLoss(keys -> story.add("lost " + keys.test(key)));
+        ring.onRevoked(keys -> story.add("lost " + keys.test(key)));
         cluster.node(0).kill();
         assertThat(ring.owns(key)).isFalse();
-        assertThat(ring.isSettled()).isFalse();
+        assertThat(ring.isStable()).isFalse();
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(story).containsExactly("lost true");
     }
@@ -148,20 +148,20 @@ class HandOverTest {
     @GrapevineTest(nodes = 3, seeds = 2)
     void aRingIsNotSettledWhileAnotherMemberHasAnotherView(SimulatedCluster cluster) {
         keyOfFirstNode(cluster);
-        assertThat(cluster.node(0).ring("r").isSettled()).isTrue();
+        assertThat(cluster.node(0).ring("r").isStable()).isTrue();
         long life = cluster.node(1).member("node-1").orElseThrow().generation();
-        cluster.node(1).facts().put("ring/", life + " abc released uses");
+        cluster.node(1).state().nodeState().put("ring/", life + " abc released uses");
         cluster.eventually(
                 "it doubts",
                 Duration.ofSeconds(2),
-                () -> !cluster.node(0).ring("r").isSettled());
+                () -> !cluster.node(0).ring("r").isStable());
     }
 
     @GrapevineTest(nodes = 3, seeds = 1)
     void keysMoveWhileWritesWaitForTheirTurn(SimulatedCluster cluster) {
         String key = keyOfFirstNode(cluster);
         noteGains(cluster, key);
-        for (int i = 0; i < 9_000; i++) cluster.node(1).latest("load").put("key-" + i, new byte[1_000]);
+        for (int i = 0; i < 9_000; i++) cluster.node(1).state().lwwMap("load").put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(1));
         cluster.node(0).close();
         cluster.eventually("the key has its next owner", Duration.ofSeconds(30), () -> !story.isEmpty());
@@ -171,7 +171,7 @@ class HandOverTest {
     @Test
     void aMemberThatWasCutOffForHoursHasNotRestarted() {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
-            cluster.settings(i -> Grapevine.named("node-" + i).key(new byte[32]));
+            cluster.settings(i -> Grapevine.builder("node-" + i).encryptionKey(new byte[32]));
             cluster.awaitJoined();
             Fault cut = cluster.partition(2);
             cluster.runFor(Duration.ofHours(13));

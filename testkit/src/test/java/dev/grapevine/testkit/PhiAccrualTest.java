@@ -12,7 +12,7 @@ import java.util.List;
 class PhiAccrualTest {
     @GrapevineTest(nodes = 10, seeds = 3)
     void membersLearnHowLongAnotherOnePauses(SimulatedCluster cluster) {
-        cluster.settings(number -> Grapevine.named("node-" + number).phiAccrual(8));
+        cluster.settings(number -> Grapevine.builder("node-" + number).phiAccrual(8));
         cluster.awaitJoined();
         List<Duration> verdicts = new ArrayList<>();
         cluster.deploy(node -> node.onMember(change -> {

@@ -53,9 +53,9 @@ class RingHuntTest {
             cluster.deploy(node -> {
                 Life life = new Life(node.name() + " since " + cluster.now().toMillis());
                 lives.put(node, life);
-                node.onCall("keys", call -> call.answer(call.text() + "|" + life.name));
+                node.rpc().onRequest("keys", call -> call.respond(call.asString() + "|" + life.name));
                 Ring ring = node.ring("keys").quorum(quorum);
-                ring.onLoss(lost -> lostKeys(node, ring, lost));
+                ring.onRevoked(lost -> lostKeys(node, ring, lost));
                 return ring;
             });
         }
@@ -79,7 +79,7 @@ class RingHuntTest {
         private void look(String key, boolean calm) {
             List<String> owners = new ArrayList<>();
             for (Grapevine node : cluster.up())
-                if (node.ring("keys").isSettled() && node.ring("keys").owns(key)) owners.add(node.name());
+                if (node.ring("keys").isStable() && node.ring("keys").owns(key)) owners.add(node.name());
             boolean mayBeTwo = quorum == 1 && !cutOff.isEmpty() || asleep >= 0;
             if (owners.size() < 2 || mayBeTwo) twice.remove(key);
             else {
@@ -99,15 +99,15 @@ class RingHuntTest {
             if (asker.name().equals("node-" + asleep)) return;
             String text = "question " + ++questions;
             Duration asked = cluster.now();
-            asker.askOwner("keys", KEYS.get(cluster.random().nextInt(KEYS.size())), text)
+            asker.rpc().requestOwner("keys", KEYS.get(cluster.random().nextInt(KEYS.size())), text)
                     .thenAccept(answer -> {
-                        String[] parts = answer.text().split("\\|", 2);
+                        String[] parts = answer.asString().split("\\|", 2);
                         boolean tooOld = lives.values().stream()
                                 .anyMatch(life -> life.name.equals(parts[1])
                                         && life.ended != null
                                         && life.ended.compareTo(asked) < 0);
                         if (!parts[0].equals(text) || tooOld)
-                            found.add(text + " of " + asked + " got the answer " + answer.text());
+                            found.add(text + " of " + asked + " got the answer " + answer.asString());
                     });
         }
 

@@ -32,15 +32,15 @@ class RingSettingsTest {
         Ring first = cluster.node(0).ring("r").quorum(3);
         Ring second = cluster.node(1).ring("r").quorum(5);
         cluster.runFor(SOON);
-        assertThat(first.problem())
+        assertThat(first.configWarning())
                 .contains("the ring r has no tag and quorum(3) here, but no tag and quorum(5) at node-1:"
                         + " a key may have two owners, or none");
         for (Grapevine node : cluster.nodes()) node.setTags(Map.of("role", "worker"));
         first.tag("role", "worker");
         second.tag("role", "worker").quorum(3);
         cluster.runFor(SOON);
-        assertThat(first.problem()).isEmpty();
-        assertThat(cluster.node(2).ring("r").problem().orElseThrow())
+        assertThat(first.configWarning()).isEmpty();
+        assertThat(cluster.node(2).ring("r").configWarning().orElseThrow())
                 .contains("has no tag and no quorum here, but the tag role=worker and quorum(3) at node-0");
     }
 
@@ -50,7 +50,7 @@ class RingSettingsTest {
             String sentence = "the tag weight is a whole number from 0 to 1000, not \"" + text + "\"";
             assertThatThrownBy(() -> cluster.node(0).setTags(Map.of("weight", text)))
                     .hasMessage(sentence);
-            assertThatThrownBy(() -> Grapevine.named("a").tags(Map.of("weight", text)))
+            assertThatThrownBy(() -> Grapevine.builder("a").tags(Map.of("weight", text)))
                     .hasMessage(sentence);
         }
         cluster.node(0).setTags(Map.of("weight", "1000")).join();
@@ -61,15 +61,15 @@ class RingSettingsTest {
         Simulation simulation = cluster.simulation();
         simulation.command(simulation.hosts().get(1), new MemberCommand.SetTags(Tags.of(Map.of("weight", "2.5"))));
         cluster.runFor(SOON);
-        assertThat(cluster.node(0).ring("r").problem())
+        assertThat(cluster.node(0).ring("r").configWarning())
                 .contains("the ring r gives node-1 the weight 1:"
                         + " the tag weight is a whole number from 0 to 1000, not \"2.5\"");
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)
     void aMemberSaysThatTwoHalvesWouldBothHaveAQuorum(SimulatedCluster cluster) {
-        assertThat(cluster.node(0).ring("r").quorum(4).problem()).isEmpty();
-        assertThat(cluster.node(0).ring("r").quorum(3).problem())
+        assertThat(cluster.node(0).ring("r").quorum(4).configWarning()).isEmpty();
+        assertThat(cluster.node(0).ring("r").quorum(3).configWarning())
                 .contains("the ring r expects 3 members, but 4 take part: both sides of a partition may have a quorum");
     }
 }

@@ -3,7 +3,7 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.CallException;
+import dev.grapevine.RpcException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
 import dev.grapevine.membership.Status;
@@ -61,13 +61,13 @@ class RingTest {
         cluster.eventually(
                 "all agree",
                 SOON,
-                () -> cluster.nodes().stream().allMatch(node -> ring(node).isSettled()));
+                () -> cluster.nodes().stream().allMatch(node -> ring(node).isStable()));
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
     void oneRingIsEnoughForItsNodeToOwnItsShare(SimulatedCluster cluster) {
         Ring only = ring(cluster.node(0));
-        cluster.eventually("it settles", SOON, only::isSettled);
+        cluster.eventually("it settles", SOON, only::isStable);
         assertThat(KEYS)
                 .allMatch(key -> only.owns(key) == only.owner(key).orElseThrow().equals("node-0"));
     }
@@ -79,7 +79,7 @@ class RingTest {
         cluster.node(1).setTags(Map.of("role", "worker", "weight", "3"));
         cluster.node(2).setTags(Map.of("role", "worker"));
         cluster.node(3).setTags(Map.of("role", "viewer"));
-        cluster.eventually("two own all", SOON, () -> ring(cluster.node(0)).isSettled() && allOwned(cluster));
+        cluster.eventually("two own all", SOON, () -> ring(cluster.node(0)).isStable() && allOwned(cluster));
         long more = KEYS.stream().filter(ring(cluster.node(1))::owns).count();
         assertThat(more).isBetween(120L, 180L);
         cluster.node(1).setTags(Map.of("role", "viewer"));
@@ -128,9 +128,9 @@ class RingTest {
                                 && !List.of("node-0", "node-1")
                                         .contains(ownersOf(cluster, key).getFirst())));
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
-        assertThatThrownBy(() -> cluster.node(0).askOwner("jobs", "key-1", "").join())
+        assertThatThrownBy(() -> cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
                 .hasMessageContaining("nobody owns");
-        assertThat(ring(cluster.node(0)).problem())
+        assertThat(ring(cluster.node(0)).configWarning())
                 .contains("the ring jobs has no owners: 3 members must take part, and this node sees 2");
         split.heal();
         awaitOwned(cluster);
@@ -162,34 +162,34 @@ class RingTest {
     void aKeyIsAskedOfItsOwnerAlsoWhenThatChanges(SimulatedCluster cluster) {
         cluster.deploy(node -> {
             ring(node);
-            return node.onCall(
-                    "jobs", call -> call.answer(node.name() + " for " + call.key() + call.text() + call.caller()));
+            return node.rpc().onRequest(
+                    "jobs", call -> call.respond(node.name() + " for " + call.key() + call.asString() + call.sender()));
         });
         awaitOwned(cluster);
         String owner = ring(cluster.node(0)).owner("a").orElseThrow();
-        assertThat(cluster.node(0).askOwner("jobs", "a", "/x/").join().text()).isEqualTo(owner + " for a/x/node-0");
+        assertThat(cluster.node(0).rpc().requestOwner("jobs", "a", "/x/").join().asString()).isEqualTo(owner + " for a/x/node-0");
         int asker = owner.equals("node-0") ? 1 : 0;
         cluster.crash(Integer.parseInt(owner.substring(5)));
-        String next = cluster.node(asker).askOwner("jobs", "a", "").join().member();
+        String next = cluster.node(asker).rpc().requestOwner("jobs", "a", "").join().member();
         assertThat(next).isNotEqualTo(owner);
         assertThat(ownersOf(cluster, "a")).containsExactly(next);
     }
 
     @GrapevineTest(nodes = 2, seeds = 2)
     void aCallThatCannotBeAnsweredSaysWhy(SimulatedCluster cluster) {
-        cluster.deploy(node -> node.onCall("bad", call -> {
+        cluster.deploy(node -> node.rpc().onRequest("bad", call -> {
             throw new IllegalArgumentException("no such fruit");
         }));
-        assertThatThrownBy(() -> cluster.node(0).ask("node-1", "bad", "").join())
+        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-1", "bad", "").join())
                 .cause()
-                .isInstanceOf(CallException.class)
+                .isInstanceOf(RpcException.class)
                 .hasMessage("node-1 could not handle the call: bad: java.lang.IllegalArgumentException: no such fruit");
-        assertThatThrownBy(() -> cluster.node(0).ask("node-7", "bad", "").join())
+        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-7", "bad", "").join())
                 .hasMessageContaining("no member is called node-7");
         assertThatThrownBy(() ->
-                        cluster.node(0).askOwner("bad", "k".repeat(2_000), "").join())
+                        cluster.node(0).rpc().requestOwner("bad", "k".repeat(2_000), "").join())
                 .hasMessageContaining("a key has up to 1024 bytes of UTF-8, not 2000");
-        assertThatThrownBy(() -> cluster.node(0).send("node-1", "none", "").join())
+        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-1", "none", "").join())
                 .cause()
                 .hasMessage("node-1 has no such handler: none");
     }

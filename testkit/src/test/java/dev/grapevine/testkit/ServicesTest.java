@@ -7,8 +7,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry;
+import dev.grapevine.ServiceRegistry.Instance;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,16 +52,16 @@ class ServicesTest {
         cluster.runFor(Duration.ofSeconds(1));
         cluster.crash(2);
         cluster.runFor(Duration.ofSeconds(120));
-        Services atOnce = cluster.add().services();
+        ServiceRegistry atOnce = cluster.add().services();
         Grapevine joined = cluster.add();
         cluster.runFor(Duration.ofSeconds(10));
-        Services later = joined.services();
+        ServiceRegistry later = joined.services();
         cluster.runFor(Duration.ofSeconds(5));
-        for (Services each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(60));
-        for (Services each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(20));
-        for (Services each : List.of(atOnce, later)) assertThat(each.names()).isEmpty();
+        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).isEmpty();
     }
 
     @Test
@@ -73,7 +73,7 @@ class ServicesTest {
     private static long stepsOfTenMinutes(int services, int failures) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
-            Services watcher = cluster.node(0).services();
+            ServiceRegistry watcher = cluster.node(0).services();
             for (int i = 0; i < services; i++)
                 cluster.node(2).services().register(Service.named("s" + i).expiry(Duration.ofHours(1)));
             cluster.eventually(
@@ -105,12 +105,12 @@ class ServicesTest {
     @Test
     void aServiceOfAnEarlierProcessEndsUnlessThePresentOneOffersItToo(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
-            cluster.settings(number -> Grapevine.named("shop-" + number).directory(directory.resolve("" + number)));
+            cluster.settings(number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
             cluster.awaitJoined();
             for (String name : List.of("web", "old")) cluster.node(1).services().register(Service.named(name));
-            cluster.node(1).facts().put("role", "db");
+            cluster.node(1).state().nodeState().put("role", "db");
             cluster.runFor(Duration.ofSeconds(1));
-            cluster.node(1).state().stored().join();
+            cluster.node(1).state().flush().join();
             cluster.restart(1);
             cluster.node(1).services().register(Service.named("web"));
             cluster.always(
@@ -120,7 +120,7 @@ class ServicesTest {
             cluster.runFor(Duration.ofSeconds(20));
             for (Grapevine node : cluster.nodes()) {
                 assertThat(node.services().names()).containsExactly("web");
-                assertThat(node.facts().text("shop-1", "role")).contains("db");
+                assertThat(node.state().nodeState().getString("shop-1", "role")).contains("db");
             }
         }
     }
@@ -158,7 +158,7 @@ class ServicesTest {
         assertThat(cluster.node(4).services().find("web")).hasSize(4);
 
         cluster.node(0).services().deregister("web");
-        cluster.node(4).forget("node-2");
+        cluster.node(4).forceLeave("node-2");
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(healthy(cluster.node(4), "web")).containsExactly("node-0:8081");
         assertThat(cluster.node(4).services().names()).containsExactly("web");

@@ -1,13 +1,14 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.Response;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.AwaitException;
-import dev.grapevine.Builder;
+import dev.grapevine.ClusterTimeoutException;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
-import dev.grapevine.Seen;
+import dev.grapevine.ReplicationResult;
 import dev.grapevine.Topic;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Member;
@@ -37,7 +38,7 @@ class SimulatedClusterTest {
     private static Deployment<List<String>> rumors(SimulatedCluster cluster) {
         return cluster.deploy(node -> {
             List<String> texts = new ArrayList<>();
-            node.onRumor(rumor -> texts.add(rumor.text()));
+            node.onRumor(rumor -> texts.add(rumor.asString()));
             return texts;
         });
     }
@@ -45,10 +46,10 @@ class SimulatedClusterTest {
     @GrapevineTest(nodes = 6, seeds = 3)
     void aPublicationWaitsUntilAllMembersHaveTheMessage(SimulatedCluster cluster) {
         List<String> arrived = new ArrayList<>();
-        cluster.deploy(node -> node.topic("t").subscribe(message -> arrived.add(node.name() + message.text())));
+        cluster.deploy(node -> node.topic("t").subscribe(message -> arrived.add(node.name() + message.asString())));
         cluster.loss(0.3);
         Topic.Delivery delivery =
-                cluster.node(0).topic("t").publish("!").join().awaitDelivered().join();
+                cluster.node(0).topic("t").publish("!").join().deliveredToAll().join();
         assertThat(delivery).isEqualTo(new Topic.Delivery(6, 6));
         assertThat(arrived).hasSize(6);
     }
@@ -109,26 +110,26 @@ class SimulatedClusterTest {
     void everythingThatANodeOffersIsThere(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
         Grapevine b = cluster.node(4);
-        Seen seen = a.latest("config")
+        ReplicationResult seen = a.state().lwwMap("config")
                 .put("mode", "blue")
                 .join()
-                .awaitSeenByEveryone()
+                .replicatedToAll()
                 .join();
         assertThat(seen.count()).isEqualTo(5);
-        assertThat(b.latest("config").text("mode")).contains("blue");
-        a.counter("hits").add(2).join().awaitSeenByEveryone().get(30, TimeUnit.SECONDS);
-        assertThat(b.counter("hits").value()).isEqualTo(2);
-        b.facts().put("role", "db").join().awaitSeenByEveryone().join();
-        assertThat(a.facts().text("node-4", "role")).contains("db");
+        assertThat(b.state().lwwMap("config").getString("mode")).contains("blue");
+        a.state().counter("hits").add(2).join().replicatedToAll().get(30, TimeUnit.SECONDS);
+        assertThat(b.state().counter("hits").value()).isEqualTo(2);
+        b.state().nodeState().put("role", "db").join().replicatedToAll().join();
+        assertThat(a.state().nodeState().getString("node-4", "role")).contains("db");
 
         List<String> messages = new ArrayList<>();
-        b.topic("news").subscribe(message -> messages.add(message.text()));
+        b.topic("news").subscribe(message -> messages.add(message.asString()));
         a.topic("news").publish("hello").join();
         cluster.eventually("the message arrives", SOON, () -> messages.equals(List.of("hello")));
 
-        for (Grapevine node : cluster.nodes()) node.onQuery(question -> question.answer(node.name()));
-        assertThat(a.query("who").ask().join().answers())
-                .extracting(Query.Answer::text)
+        for (Grapevine node : cluster.nodes()) node.onQuery(question -> question.respond(node.name()));
+        assertThat(a.query("who").send().join().responses())
+                .extracting(Response::asString)
                 .containsExactlyInAnyOrder("node-0", "node-1", "node-2", "node-3", "node-4");
 
         for (Grapevine node : cluster.nodes()) node.aggregate("load").contribute(node == a ? 6 : 1);
@@ -136,8 +137,8 @@ class SimulatedClusterTest {
         assertThat(b.aggregate("load").read().join().mean()).isBetween(1.99, 2.01);
 
         b.setTags(Map.of("role", "db")).join();
-        a.await(members -> members.get(4).tags().asMap().containsKey("role"), SOON);
-        assertThat(a.counters().get("datagrams_out")).isPositive();
+        a.awaitMembers(members -> members.get(4).tags().asMap().containsKey("role"), SOON);
+        assertThat(a.metrics().get("udp_packets_out")).isPositive();
         b.close();
         assertThat(a.member("node-4").map(Member::status)).contains(Status.LEFT);
     }
@@ -151,10 +152,10 @@ class SimulatedClusterTest {
 
     private static long hashOfARun(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, seed)) {
-            cluster.deploy(node -> node.onRumor(rumor -> node.latest("echo")
+            cluster.deploy(node -> node.onRumor(rumor -> node.state().lwwMap("echo")
                     .put(node.name(), rumor.bytes())
                     .join()
-                    .awaitSeenByQuorum()
+                    .replicatedToQuorum()
                     .join()));
             cluster.awaitJoined();
             cluster.restart(2);
@@ -198,16 +199,16 @@ class SimulatedClusterTest {
     void listenersMayWaitAndTheOthersGoOnMeanwhile(SimulatedCluster cluster) {
         Set<String> done = new HashSet<>();
         for (Grapevine node : cluster.nodes()) {
-            node.onQuery(question -> question.answer("here"));
+            node.onQuery(question -> question.respond("here"));
             node.onRumor(rumor -> {
                 // Each node waits for all others, whose listeners wait as well.
-                node.latest("ready").put(node.name(), "yes").join();
-                node.await(members -> node.latest("ready").keys().size() >= 4 || members.isEmpty(), SOON);
+                node.state().lwwMap("ready").put(node.name(), "yes").join();
+                node.awaitMembers(members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), SOON);
                 done.add(node.name());
             });
         }
         Grapevine asking = cluster.node(1);
-        asking.onMember(change -> asking.query("who").ask().join());
+        asking.onMember(change -> asking.query("who").send().join());
         cluster.node(0).gossip("go");
         cluster.node(2).setTags(Map.of("changed", "yes"));
         cluster.after(
@@ -234,7 +235,7 @@ class SimulatedClusterTest {
     void everyWaitEnds(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
         assertThatThrownBy(() -> a.awaitMembers(4, SOON))
-                .isInstanceOf(AwaitException.class)
+                .isInstanceOf(ClusterTimeoutException.class)
                 .hasMessageContaining("knows 3 alive");
         assertThatThrownBy(() -> a.gossip(new byte[2 << 20]).join()).hasCauseInstanceOf(RejectedException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().get(1, TimeUnit.SECONDS))
@@ -248,8 +249,8 @@ class SimulatedClusterTest {
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("within an hour of virtual time");
         CompletableFuture<?> asked =
-                a.query("slow").timeout(Duration.ofMinutes(30)).ask();
-        a.onQuery(question -> a.latest("m").put("k", "v").join().awaitSeenBy(3).join()); // outlives a's process
+                a.query("slow").timeout(Duration.ofMinutes(30)).send();
+        a.onQuery(question -> a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // outlives a's process
         cluster.after(Duration.ofMillis(100), () -> cluster.crash(0));
         assertThatThrownBy(asked::join)
                 .isInstanceOf(CompletionException.class)
@@ -304,13 +305,13 @@ class SimulatedClusterTest {
     void probesAndSuspicionDecideHowSoonACrashIsFound() {
         Duration ten = Duration.ofSeconds(10);
         assertThat(detection(node -> node)).isLessThan(ten);
-        assertThat(detection(node -> node.suspicion(ten))).isGreaterThan(ten);
-        assertThat(detection(node -> node.probe(Duration.ofMinutes(2)))).isGreaterThan(ten);
+        assertThat(detection(node -> node.suspicionTimeout(ten))).isGreaterThan(ten);
+        assertThat(detection(node -> node.probeInterval(Duration.ofMinutes(2)))).isGreaterThan(ten);
     }
 
-    private static Duration detection(UnaryOperator<Builder> settings) {
+    private static Duration detection(UnaryOperator<Grapevine.Builder> settings) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, 1)) {
-            cluster.settings(number -> settings.apply(Grapevine.named("n" + number)));
+            cluster.settings(number -> settings.apply(Grapevine.builder("n" + number)));
             cluster.awaitJoined();
             cluster.runFor(SOON);
             cluster.powerOff(4);
@@ -324,24 +325,24 @@ class SimulatedClusterTest {
     @Test
     void filesOutliveARestartOfAll(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
-            cluster.settings(number -> Grapevine.named("shop-" + number).directory(directory.resolve("" + number)));
+            cluster.settings(number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
             cluster.awaitJoined();
             cluster.node(1)
-                    .latest("config")
+                    .state().lwwMap("config")
                     .put("mode", "blue")
                     .join()
-                    .awaitSeenByEveryone()
+                    .replicatedToAll()
                     .join();
-            cluster.node(2).facts().put("role", "db").join();
-            for (Grapevine node : cluster.nodes()) node.state().stored().join();
+            cluster.node(2).state().nodeState().put("role", "db").join();
+            for (Grapevine node : cluster.nodes()) node.state().flush().join();
             for (int i = 0; i < 3; i++) cluster.crash(i);
             for (int i = 0; i < 3; i++) cluster.start(i);
-            assertThat(cluster.node(0).latest("config").text("mode")).contains("blue");
+            assertThat(cluster.node(0).state().lwwMap("config").getString("mode")).contains("blue");
             cluster.awaitJoined();
             cluster.eventually(
                     "its fact is back",
                     SOON,
-                    () -> cluster.node(0).facts().text("shop-2", "role").isPresent());
+                    () -> cluster.node(0).state().nodeState().getString("shop-2", "role").isPresent());
         }
     }
 

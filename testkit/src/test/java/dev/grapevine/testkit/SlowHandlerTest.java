@@ -10,32 +10,32 @@ import java.time.Duration;
 class SlowHandlerTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void aMemberSkipsCallsForWhichNobodyWaits(SimulatedCluster cluster) {
-        cluster.node(1).onCall("slow", call -> cluster.runFor(Duration.ofSeconds(1)));
-        for (int i = 0; i < 100; i++) cluster.node(0).send("node-1", "slow", "");
+        cluster.node(1).rpc().onRequest("slow", call -> cluster.runFor(Duration.ofSeconds(1)));
+        for (int i = 0; i < 100; i++) cluster.node(0).rpc().request("node-1", "slow", "");
         cluster.runFor(Duration.ofSeconds(6));
-        assertThat(cluster.node(0).ask("node-1", "slow", "").join().member()).isEqualTo("node-1");
+        assertThat(cluster.node(0).rpc().request("node-1", "slow", "").join().member()).isEqualTo("node-1");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void aCallerWaitsAsLongAsItSays(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
-        node.onCall("slow", call -> cluster.runFor(Duration.ofSeconds(20)));
-        node.send("node-0", "slow", "", Duration.ofSeconds(21)).join();
-        node.askOwner("slow", "key", "", Duration.ofSeconds(21)).join();
+        node.rpc().onRequest("slow", call -> cluster.runFor(Duration.ofSeconds(20)));
+        node.rpc().request("node-0", "slow", "", Duration.ofSeconds(21)).join();
+        node.rpc().requestOwner("slow", "key", "", Duration.ofSeconds(21)).join();
         assertThatThrownBy(() ->
-                        node.send("node-0", "slow", "", Duration.ofSeconds(19)).join())
+                        node.rpc().request("node-0", "slow", "", Duration.ofSeconds(19)).join())
                 .hasMessageContaining("did not answer in time");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
     void callsDoNotPileUpBehindAHandlerThatHangs(SimulatedCluster cluster) {
         Grapevine node = cluster.node(0);
-        node.onCall("hang", call -> cluster.runFor(Duration.ofMinutes(10)));
+        node.rpc().onRequest("hang", call -> cluster.runFor(Duration.ofMinutes(10)));
         byte[] large = new byte[16 << 20];
         for (int i = 0; i < 8; i++) {
-            node.send("node-0", "hang", large);
+            node.rpc().request("node-0", "hang", large);
             cluster.runFor(Duration.ofSeconds(7));
         }
-        assertThatThrownBy(() -> node.send("node-0", "hang", large).join()).hasMessageContaining("node-0 is busy");
+        assertThatThrownBy(() -> node.rpc().request("node-0", "hang", large).join()).hasMessageContaining("node-0 is busy");
     }
 }

@@ -1,11 +1,11 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.DatagramFilter;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,26 +20,26 @@ final class Cluster implements AutoCloseable {
     private static final int NODES_PER_LOOP = 8;
 
     final SplittableGenerator random;
-    private final List<Loop> loops = new ArrayList<>();
+    private final List<EventLoop> loops = new ArrayList<>();
     private final Map<Address, Integer> byAddress = new ConcurrentHashMap<>();
     private @Nullable Address first;
 
     Cluster(int nodes, long seed) throws IOException {
         random = new SplittableRandom(seed);
         int count = Math.clamp(nodes / NODES_PER_LOOP, 1, Runtime.getRuntime().availableProcessors());
-        for (int i = 0; i < count; i++) loops.add(Loop.start("demo-loop-" + i));
+        for (int i = 0; i < count; i++) loops.add(EventLoop.start("demo-loop-" + i));
     }
 
     /** Where the next node starts. Its links lose {@code loss} of all datagrams. */
-    SocketWorld world(double loss) {
-        return SocketWorld.on(loops.get(byAddress.size() % loops.size()))
+    SocketEnvironment world(double loss) {
+        return SocketEnvironment.on(loops.get(byAddress.size() % loops.size()))
                 .withRandomSeed(random.nextLong())
                 .withFilter(DatagramFilter.loss(loss, random.split()));
     }
 
     /** The settings of the next node, which joins through the first. */
-    Builder next() {
-        Builder builder = Grapevine.named("node-" + byAddress.size()).cluster("demo");
+    Grapevine.Builder next() {
+        Grapevine.Builder builder = Grapevine.builder("node-" + byAddress.size()).cluster("demo");
         if (first != null) builder.seeds(first.toString());
         return builder;
     }
@@ -59,6 +59,6 @@ final class Cluster implements AutoCloseable {
     /** Stops all nodes at once, without an announcement. */
     @Override
     public void close() {
-        for (Loop loop : loops) loop.close();
+        for (EventLoop loop : loops) loop.close();
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
@@ -108,7 +108,7 @@ public final class DemoCommand implements Callable<Integer> {
     private long beganNanos;
 
     /** Records a node if the user asked for it. */
-    private Builder recorded(Builder node) {
+    private Grapevine.Builder recorded(Grapevine.Builder node) {
         if (directory == null) return node;
         return node.record(directory);
     }
@@ -146,8 +146,8 @@ public final class DemoCommand implements Callable<Integer> {
         double joinMillis = join(cluster);
         printLine(count == 1 ? "1 node is up" : count + " nodes know each other");
         printLine(Output.strong("Node 0 starts the gossip..."));
-        long datagrams = sum("datagrams_out");
-        long bytes = sum("datagram_bytes_out") + sum("stream_bytes_out");
+        long datagrams = sum("udp_packets_out");
+        long bytes = sum("udp_bytes_out") + sum("tcp_bytes_out");
         long payloads = sum("rumor_payloads_in");
         try (Progress shown = output.progress("informed", count)) {
             synchronized (this) {
@@ -164,8 +164,8 @@ public final class DemoCommand implements Callable<Integer> {
         if (informed() == count - kill)
             printLine(Output.good(
                     kill == 0 ? "All nodes received the gossip!" : "All living nodes received the gossip!"));
-        datagrams = sum("datagrams_out") - datagrams;
-        bytes = sum("datagram_bytes_out") + sum("stream_bytes_out") - bytes;
+        datagrams = sum("udp_packets_out") - datagrams;
+        bytes = sum("udp_bytes_out") + sum("tcp_bytes_out") - bytes;
         payloads = sum("rumor_payloads_in") - payloads;
         await(() -> detected() == kill, DETECTION);
         return result(joinMillis, datagrams, bytes, payloads);
@@ -192,11 +192,11 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     private void start(int number, Cluster cluster) throws IOException {
-        Builder builder = cluster.next()
+        Grapevine.Builder builder = cluster.next()
                 .profile(count <= 200 ? Profile.LOCAL : Profile.LAN)
-                .exchange(exchange)
+                .gossipMode(exchange)
                 .fanout(fanout)
-                .interval(interval);
+                .gossipInterval(interval);
         Grapevine node =
                 cluster.world(loss).withSettings(DemoCommand::exchangeAlways).start(recorded(builder)::start);
         cluster.started(node.address());
@@ -333,7 +333,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     private long sum(String counter) {
         long sum = 0;
-        for (Grapevine node : nodes) sum += node.counters().getOrDefault(counter, 0L);
+        for (Grapevine node : nodes) sum += node.metrics().getOrDefault(counter, 0L);
         return sum;
     }
 

@@ -1,9 +1,9 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
-import dev.grapevine.SharedMap;
-import dev.grapevine.Update;
+import dev.grapevine.Grapevine;
+import dev.grapevine.MultiValueMap;
+import dev.grapevine.WriteResult;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
@@ -113,7 +113,7 @@ public final class StateDemo implements Callable<Integer> {
             node.listen(event -> {
                 if (event instanceof StateEvent.Changed) changes.incrementAndGet();
             });
-        List<CompletableFuture<Update>> made = new ArrayList<>();
+        List<CompletableFuture<WriteResult>> made = new ArrayList<>();
         long cutNanos = System.nanoTime();
         for (int round = 0; round < ROUNDS; round++) {
             if (round == CUT_ROUND && count > 1) {
@@ -124,7 +124,7 @@ public final class StateDemo implements Callable<Integer> {
             for (int node = 0; node < count; node++) write(cluster, node, round, made);
             TimeUnit.MILLISECONDS.sleep(ROUND_MILLIS);
         }
-        for (CompletableFuture<Update> each : made) each.join();
+        for (CompletableFuture<WriteResult> each : made) each.join();
         long changesBefore = changes.get();
         long bytesBefore = bytes();
         double partition = cut ? millisSince(cutNanos) : 0;
@@ -135,7 +135,7 @@ public final class StateDemo implements Callable<Integer> {
         long bytes = bytes() - bytesBefore;
         long differences = changes.get() - changesBefore;
         double seen = converged < 0 ? -1 : awaitSeen();
-        long counter = nodes.getFirst().counter("visits").value();
+        long counter = nodes.getFirst().state().counter("visits").value();
         long expected = (long) ROUNDS * count;
         return new Result(
                 count,
@@ -155,7 +155,7 @@ public final class StateDemo implements Callable<Integer> {
 
     private void start(Cluster cluster, int self) throws IOException {
         DatagramFilter losing = DatagramFilter.loss(loss, cluster.random.split());
-        Builder builder = cluster.next().profile(Profile.LOCAL).interval(Duration.ofMillis(100));
+        Grapevine.Builder builder = cluster.next().profile(Profile.LOCAL).gossipInterval(Duration.ofMillis(100));
         if (directory != null) builder.record(directory);
         nodes.add(cluster.world(0)
                 .withFilter((peer, outgoing) -> !isCut(self, cluster.at(peer)) && losing.passes(peer, outgoing))
@@ -168,24 +168,24 @@ public final class StateDemo implements Callable<Integer> {
         return cut && peer != null && self % 2 != peer % 2;
     }
 
-    private void write(Cluster cluster, int index, int round, List<CompletableFuture<Update>> made) {
+    private void write(Cluster cluster, int index, int round, List<CompletableFuture<WriteResult>> made) {
         Grapevine node = nodes.get(index);
-        made.add(node.facts().put("load", Integer.toString(cluster.random.nextInt(100))));
-        made.add(node.counter("visits").add(1));
-        SharedMap carts = node.shared("carts");
+        made.add(node.state().nodeState().put("load", Integer.toString(cluster.random.nextInt(100))));
+        made.add(node.state().counter("visits").add(1));
+        MultiValueMap carts = node.state().multiValueMap("carts");
         String cart = "cart-" + cluster.random.nextInt(3);
         if (cluster.random.nextInt(4) == 0) made.add(carts.remove(cart, carts.get(cart)));
         else made.add(carts.put(cart, "item-" + index + "-" + round, carts.get(cart)));
-        made.add(node.latest("config").put("mode", "mode-" + index + "-" + round));
+        made.add(node.state().lwwMap("config").put("mode", "mode-" + index + "-" + round));
         String rack = "rack-" + cluster.random.nextInt(5);
-        if (cluster.random.nextInt(3) == 0) made.add(node.set("drained").remove(rack));
-        else made.add(node.set("drained").add(rack));
+        if (cluster.random.nextInt(3) == 0) made.add(node.state().set("drained").remove(rack));
+        else made.add(node.state().set("drained").add(rack));
         writes += 5;
     }
 
     private boolean isSame() {
         return nodes.stream()
-                        .mapToLong(node -> node.state().digest())
+                        .mapToLong(node -> node.state().status().digest())
                         .distinct()
                         .count()
                 == 1;
@@ -202,18 +202,18 @@ public final class StateDemo implements Callable<Integer> {
     private double awaitSeen() throws InterruptedException {
         long began = System.nanoTime();
         try {
-            Update last = nodes.getFirst().latest("config").put("mode", "done").join();
-            last.awaitSeenByEveryone().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+            WriteResult last = nodes.getFirst().state().lwwMap("config").put("mode", "done").join();
+            last.replicatedToAll().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException failed) {
             return -1;
         }
         boolean seen = nodes.stream()
-                .allMatch(node -> node.latest("config").text("mode").equals(Optional.of("done")));
+                .allMatch(node -> node.state().lwwMap("config").getString("mode").equals(Optional.of("done")));
         return seen ? millisSince(began) : -1;
     }
 
     private long bytes() {
-        return nodes.stream().mapToLong(node -> node.state().sentBytes()).sum();
+        return nodes.stream().mapToLong(node -> node.state().status().sentBytes()).sum();
     }
 
     private static double millisSince(long nanos) {

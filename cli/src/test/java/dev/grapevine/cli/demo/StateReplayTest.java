@@ -45,14 +45,14 @@ class StateReplayTest {
     @Test
     void aNodeThatRecoveredItsStateReplays(@TempDir Path directory) throws Exception {
         for (int life = 0; life < 2; life++) {
-            try (Grapevine node = Grapevine.named("a")
+            try (Grapevine node = Grapevine.builder("a")
                     .profile(Profile.LOCAL)
-                    .directory(directory.resolve("disk"))
+                    .dataDirectory(directory.resolve("disk"))
                     .record(directory.resolve("rec"))
                     .start()) {
-                node.counter("visits").add(1).get(10, TimeUnit.SECONDS);
-                node.shared("carts").put("alice", "large ".repeat(1000)).get(10, TimeUnit.SECONDS);
-                assertThat(node.counter("visits").value()).isEqualTo(life + 1L);
+                node.state().counter("visits").add(1).get(10, TimeUnit.SECONDS);
+                node.state().multiValueMap("carts").put("alice", "large ".repeat(1000)).get(10, TimeUnit.SECONDS);
+                assertThat(node.state().counter("visits").value()).isEqualTo(life + 1L);
             }
         }
         replayed(directory.resolve("rec"), 2);

@@ -2,7 +2,7 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -40,8 +40,8 @@ class LiveCommandsTest {
         return new Ran(exit, out.toString(), err.toString());
     }
 
-    private static Builder node(String name) {
-        return Grapevine.named(name).profile(Profile.LOCAL);
+    private static Grapevine.Builder node(String name) {
+        return Grapevine.builder(name).profile(Profile.LOCAL);
     }
 
     private static String at(Grapevine node) {
@@ -57,7 +57,7 @@ class LiveCommandsTest {
                         .start()) {
             a.awaitMembers(2, SOON);
             b.kill();
-            a.await(members -> members.stream().anyMatch(each -> each.status() == Status.FAILED), SOON);
+            a.awaitMembers(members -> members.stream().anyMatch(each -> each.status() == Status.FAILED), SOON);
             Ran text = run("members", at(a));
             assertThat(text.exit()).describedAs(text.err()).isZero();
             assertThat(text.out()).contains("a at " + a.address() + " knows 2 members: 1 alive, 1 failed", "role=db");
@@ -107,7 +107,7 @@ class LiveCommandsTest {
         Path right = Files.writeString(folder.resolve("right"), KEY);
         Path wrong = Files.writeString(folder.resolve("wrong"), "cd".repeat(32));
         byte[] key = HexFormat.of().parseHex(KEY);
-        try (Grapevine sealed = node("a").cluster("shop").key(key).start();
+        try (Grapevine sealed = node("a").cluster("shop").encryptionKey(key).start();
                 Grapevine clear = node("b").start()) {
             assertThat(run("members", at(sealed), "--cluster=shop", "--key-file=" + right)
                             .out())
@@ -131,7 +131,7 @@ class LiveCommandsTest {
 
     @Test
     void theOwnerOfANodeMayRefuse() {
-        try (Grapevine a = node("a").refuseInspection().start()) {
+        try (Grapevine a = node("a").disableInspection().start()) {
             Ran ran = run("members", at(a));
             assertThat(ran.exit()).isEqualTo(1);
             assertThat(ran.err()).contains("owner refuses");

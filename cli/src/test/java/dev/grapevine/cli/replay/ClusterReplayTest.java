@@ -54,9 +54,9 @@ class ClusterReplayTest {
             for (int i = 0; i < NODES; i++) {
                 String name = "node-" + i;
                 // With these probes, two of three runs end within a quarter of a second after the crash.
-                var builder = Grapevine.named(name)
+                var builder = Grapevine.builder(name)
                         .profile(Profile.LOCAL)
-                        .probe(Duration.ofMillis(160))
+                        .probeInterval(Duration.ofMillis(160))
                         .record(directory);
                 if (i > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
                 nodes.add(builder.start(node -> node.listen(event -> {
@@ -71,7 +71,7 @@ class ClusterReplayTest {
             assertThat(all.await(30, TimeUnit.SECONDS)).isTrue();
             nodes.get(5).kill();
             for (Grapevine node : nodes.subList(0, 5))
-                node.await(
+                node.awaitMembers(
                         members -> members.stream()
                                 .anyMatch(each -> each.name().equals("node-5") && each.status() == Status.FAILED),
                         patience);

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.replay;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
@@ -26,14 +26,14 @@ final class RecordedCluster {
     private RecordedCluster() {}
 
     /** Joins, rumors small and large, tags, keys, a node that is killed and found dead, one that leaves. */
-    static void run(UnaryOperator<Builder> recording, boolean sealed, int nodes) {
+    static void run(UnaryOperator<Grapevine.Builder> recording, boolean sealed, int nodes) {
         Duration patience = Duration.ofSeconds(30);
         List<Grapevine> cluster = new ArrayList<>();
         try {
             for (int i = 0; i < nodes; i++) {
-                Builder builder = recording.apply(
-                        Grapevine.named("node-" + i).cluster("recorded").profile(Profile.LOCAL));
-                if (sealed) builder.key(KEY);
+                Grapevine.Builder builder = recording.apply(
+                        Grapevine.builder("node-" + i).cluster("recorded").profile(Profile.LOCAL));
+                if (sealed) builder.encryptionKey(KEY);
                 if (i > 0) builder.seeds("localhost:" + cluster.getFirst().port());
                 cluster.add(builder.start());
             }
@@ -49,21 +49,21 @@ final class RecordedCluster {
             for (var latch : receipts) await(latch);
             cluster.get(1).setTags(Map.of("role", "db", "az", "2")).join();
             if (sealed) {
-                for (Grapevine node : cluster) node.addKey(NEW_KEY).join();
-                for (Grapevine node : cluster) node.useKey(NEW_KEY).join();
+                for (Grapevine node : cluster) node.keyring().install(NEW_KEY).join();
+                for (Grapevine node : cluster) node.keyring().use(NEW_KEY).join();
             }
             cluster.get(2).kill();
             for (int i = 0; i < nodes; i++)
                 if (i != 2)
                     cluster.get(i)
-                            .await(
+                            .awaitMembers(
                                     members -> members.stream()
                                             .anyMatch(each ->
                                                     each.name().equals("node-2") && each.status() == Status.FAILED),
                                     patience);
             cluster.get(3).close();
             cluster.get(0)
-                    .await(
+                    .awaitMembers(
                             members -> members.stream()
                                     .anyMatch(each -> each.name().equals("node-3") && each.status() == Status.LEFT),
                             patience);

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every meter has the tag {@code node}. {@code grapevine.members} counts the members by status, {@code
  * grapevine.member.changes} what happened to them by kind, {@code grapevine.packets.bad} refused packets by reason, and
  * {@code grapevine.sent.bytes} what this node sends by protocol. {@code grapevine.state.lag} is the age of the oldest
- * write of this node that some member may lack. All other counters of {@link Grapevine#counters} follow under their own
+ * write of this node that some member may lack. All other counters of {@link Grapevine#metrics} follow under their own
  * names.
  */
 public final class GrapevineMetrics implements MeterBinder {
@@ -94,7 +94,7 @@ public final class GrapevineMetrics implements MeterBinder {
     }
 
     private static double lagNanos(Grapevine node) {
-        return node.isClosed() ? Double.NaN : node.state().convergence().lagNanos();
+        return node.isClosed() ? Double.NaN : node.state().status().convergence().lagNanos();
     }
 
     /** One reading of the node serves all meters of a scrape. */
@@ -102,7 +102,7 @@ public final class GrapevineMetrics implements MeterBinder {
         Reading reading = last;
         long now = System.nanoTime();
         if (reading == null || now - reading.atNanos() > FRESH_NANOS && !node.isClosed())
-            last = reading = new Reading(now, node.counters());
+            last = reading = new Reading(now, node.metrics());
         return reading.counters();
     }
 }

@@ -27,7 +27,7 @@ final class CatchUp implements ApplicationRunner, Ordered {
     @Override
     public void run(ApplicationArguments arguments) {
         try {
-            node.awaitCaughtUp(timeout).join();
+            node.initialSync(timeout).join();
         } catch (CompletionException late) {
             LOG.warn("{} has not caught up with the other members: {}", node.name(), String.valueOf(late.getCause()));
         }

@@ -1,6 +1,6 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.Builder;
+import dev.grapevine.Grapevine;
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ class GrapevineAutoConfiguration {
     Grapevine grapevine(
             GrapevineProperties settings, Environment environment, ObjectProvider<GrapevineCustomizer> customizers) {
         boolean alone = environment.getProperty(IN_TEST, Boolean.class, false) && !settings.joinInTests();
-        Builder builder = Grapevine.named(name(settings, environment))
+        Grapevine.Builder builder = Grapevine.builder(name(settings, environment))
                 .cluster(settings.cluster())
                 .profile(settings.profile())
                 .tags(settings.tags());
@@ -39,10 +39,10 @@ class GrapevineAutoConfiguration {
             builder.bind(settings.bind()).seeds(settings.seeds().toArray(String[]::new));
             if (settings.advertise() != null) builder.advertise(settings.advertise());
         }
-        if (settings.key() != null) builder.key(settings.key());
-        if (settings.inClearOnTheNetwork()) builder.inClearOnTheNetwork();
-        if (settings.directory() != null) builder.directory(settings.directory());
-        if (settings.forgetFailedAfter() != null) builder.forgetFailedAfter(settings.forgetFailedAfter());
+        if (settings.key() != null) builder.encryptionKey(settings.key());
+        if (settings.inClearOnTheNetwork()) builder.allowPlaintext();
+        if (settings.directory() != null) builder.dataDirectory(settings.directory());
+        if (settings.forgetFailedAfter() != null) builder.reapFailedAfter(settings.forgetFailedAfter());
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         return builder.start();
     }

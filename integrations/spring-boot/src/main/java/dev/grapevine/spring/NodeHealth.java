@@ -21,6 +21,6 @@ final class NodeHealth extends AbstractHealthIndicator {
             return;
         }
         health.withDetail("liveMembers", node.liveMembers());
-        node.problem().ifPresent(problem -> health.down().withDetail("problem", problem));
+        node.nameConflict().ifPresent(problem -> health.down().withDetail("problem", problem));
     }
 }

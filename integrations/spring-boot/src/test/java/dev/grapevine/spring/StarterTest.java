@@ -48,12 +48,12 @@ class StarterTest {
                 "grapevine.name=orders-1", "grapevine.service=orders", "grapevine.directory=" + folder);
         orders.run(context -> {
             Grapevine node = context.getBean(Grapevine.class);
-            node.facts().put("service/old", "old?port=1").get(10, TimeUnit.SECONDS);
+            node.state().nodeState().put("service/old", "old?port=1").get(10, TimeUnit.SECONDS);
             node.kill();
         });
         orders.withPropertyValues("grapevine.service=old").run(context -> {
             Grapevine node = context.getBean(Grapevine.class);
-            node.await(members -> node.services().of("orders-1").isEmpty(), Duration.ofSeconds(10));
+            node.awaitMembers(members -> node.services().of("orders-1").isEmpty(), Duration.ofSeconds(10));
         });
     }
 
@@ -76,7 +76,7 @@ class StarterTest {
                     .run(context -> {
                         Grapevine twin = context.getBean(Grapevine.class);
                         NodeHealth health = context.getBean(NodeHealth.class);
-                        twin.await(members -> twin.problem().isPresent(), Duration.ofSeconds(10));
+                        twin.awaitMembers(members -> twin.nameConflict().isPresent(), Duration.ofSeconds(10));
                         assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
                         assertThat(health.health().getDetails().get("problem").toString())
                                 .contains(holder.address().toString());

@@ -6,9 +6,9 @@ import dev.grapevine.cassandra.MemberMachine;
 import dev.grapevine.cassandra.MemberSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class CassandraTlsTest {
     @AutoClose
-    private final Loop loop = Loop.start("test");
+    private final EventLoop loop = EventLoop.start("test");
 
     CassandraTlsTest() throws IOException {}
 
@@ -34,8 +34,8 @@ class CassandraTlsTest {
         Sockets sockets = Sockets.bind(Address.loopback(0));
         Machine member =
                 new MemberMachine(MemberSettings.of("gvtest", sockets.address(), List.of()), new SplittableRandom(1));
-        Host host = loop.host(
-                tls == null ? member : new TlsMachine(member, tls), sockets, HostSettings.named("member"), event -> {});
+        SocketDriver host = loop.start(
+                tls == null ? member : new TlsMachine(member, tls), sockets, DriverSettings.named("member"), event -> {});
         return host.address();
     }
 

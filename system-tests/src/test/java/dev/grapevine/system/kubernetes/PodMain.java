@@ -9,11 +9,11 @@ final class PodMain {
     private PodMain() {}
 
     public static void main(String[] args) throws InterruptedException {
-        Grapevine node = Grapevine.named(System.getenv("HOSTNAME"))
+        Grapevine node = Grapevine.builder(System.getenv("HOSTNAME"))
                 .cluster(System.getenv("GRAPEVINE_CLUSTER"))
                 .bind("0.0.0.0")
                 .seeds(System.getenv("GRAPEVINE_SEEDS"))
-                .key(System.getenv("GRAPEVINE_KEY"))
+                .encryptionKey(System.getenv("GRAPEVINE_KEY"))
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         String before = "";

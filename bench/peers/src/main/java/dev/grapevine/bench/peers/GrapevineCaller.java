@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@link Grapevine#ask} with default settings. */
+/** {@link dev.grapevine.Rpc} with default settings. */
 final class GrapevineCaller implements Caller {
     private final List<Grapevine> nodes = new ArrayList<>();
 
@@ -15,7 +15,7 @@ final class GrapevineCaller implements Caller {
                     ? Grapevine.start("member-0")
                     : Grapevine.start(
                             "member-" + i, "127.0.0.1:" + nodes.getFirst().port());
-            node.onCall("echo", call -> call.answer(call.bytes()));
+            node.rpc().onRequest("echo", call -> call.respond(call.bytes()));
             nodes.add(node);
         }
         for (Grapevine node : nodes) node.awaitMembers(members, Duration.ofSeconds(60));
@@ -23,7 +23,7 @@ final class GrapevineCaller implements Caller {
 
     @Override
     public byte[] ask(int from, int to, byte[] question) {
-        return nodes.get(from).ask("member-" + to, "echo", question).join().bytes();
+        return nodes.get(from).rpc().request("member-" + to, "echo", question).join().bytes();
     }
 
     @Override

@@ -1,9 +1,9 @@
 package dev.grapevine.bench.peers;
 
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
-import dev.grapevine.runtime.SocketWorld;
-import dev.grapevine.runtime.World;
+import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.SocketEnvironment;
+import dev.grapevine.runtime.Environment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -13,7 +13,7 @@ final class GrapevineSpreader implements Spreader {
     private final List<Grapevine> nodes = new ArrayList<>();
     private final Arrivals arrivals;
     private volatile double loss;
-    private final World world = ((SocketWorld) World.current())
+    private final Environment world = ((SocketEnvironment) Environment.current())
             .withFilter((peer, outgoing) ->
                     outgoing || loss == 0 || ThreadLocalRandom.current().nextDouble() >= loss);
 
@@ -24,11 +24,11 @@ final class GrapevineSpreader implements Spreader {
     @Override
     public void add() {
         int member = nodes.size();
-        Builder builder = Grapevine.named("member-" + member);
+        Grapevine.Builder builder = Grapevine.builder("member-" + member);
         if (member > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
         Grapevine node = world.start(builder::start);
         node.topic("bench").subscribe(message -> arrivals.arrived(member, message.bytes()));
-        node.latest("bench").listen("", change -> arrivals.arrived(member, change.bytes()));
+        node.state().lwwMap("bench").listen("", change -> arrivals.arrived(member, change.bytes()));
         nodes.add(node);
     }
 
@@ -49,7 +49,7 @@ final class GrapevineSpreader implements Spreader {
 
     @Override
     public boolean write(int member, byte[] value) {
-        nodes.get(member).latest("bench").put("key", value).join();
+        nodes.get(member).state().lwwMap("bench").put("key", value).join();
         return true;
     }
 

@@ -31,7 +31,7 @@ public class FlagsApplication {
     /** Reads a flag from this instance's own memory. */
     @GetMapping("/flags/{flag}")
     public String read(@PathVariable String flag) {
-        return node.latest("flags").text(flag).orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
+        return node.state().lwwMap("flags").getString(flag).orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
     }
 
     /** The instances that are ready, as any of them sees them. */
@@ -45,6 +45,6 @@ public class FlagsApplication {
     /** Sets a flag for all instances. */
     @PutMapping("/flags/{flag}")
     public void set(@PathVariable String flag, @RequestBody String value) {
-        node.latest("flags").put(flag, value).join();
+        node.state().lwwMap("flags").put(flag, value).join();
     }
 }

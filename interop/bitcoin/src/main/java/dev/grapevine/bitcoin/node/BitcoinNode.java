@@ -11,9 +11,9 @@ import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -44,17 +44,17 @@ public final class BitcoinNode implements AutoCloseable {
     private static final int MOST_LINKS = 4_096; // the machine has lower limits of its own
     private static final int BUFFERED_BYTES = 12 << 20; // more than two of the largest messages
 
-    private final Loop loop;
-    private final Host host;
+    private final EventLoop loop;
+    private final SocketDriver host;
     private final CopyOnWriteArrayList<Consumer<? super BitcoinEvent>> listeners = new CopyOnWriteArrayList<>();
 
-    private BitcoinNode(Loop loop, Sockets sockets, BitcoinSettings settings) {
+    private BitcoinNode(EventLoop loop, Sockets sockets, BitcoinSettings settings) {
         this.loop = loop;
-        HostSettings limits = HostSettings.named("bitcoin-" + sockets.address().port())
+        DriverSettings limits = DriverSettings.named("bitcoin-" + sockets.address().port())
                 .maxStreams(MOST_LINKS, MOST_LINKS)
                 .streamIdle(IDLE)
                 .maxBufferedBytes(BUFFERED_BYTES);
-        this.host = loop.host(new BitcoinMachine(settings, new SecureRandom()), sockets, limits, this::onEvent);
+        this.host = loop.start(new BitcoinMachine(settings, new SecureRandom()), sockets, limits, this::onEvent);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class BitcoinNode implements AutoCloseable {
             throws IOException {
         Sockets sockets = Sockets.bind(bind);
         try {
-            Loop loop = Loop.start("bitcoin");
+            EventLoop loop = EventLoop.start("bitcoin");
             try {
                 return new BitcoinNode(loop, sockets, more.apply(BitcoinSettings.of(network, sockets.address())));
             } catch (RuntimeException unfit) {

@@ -8,9 +8,9 @@ import dev.grapevine.cassandra.Picture;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
@@ -47,11 +47,11 @@ public final class CassandraObserver implements AutoCloseable {
     private static final Duration IDLE = Duration.ofHours(2); // nodes close idle links themselves
 
     private final Address address;
-    private final Loop loop;
-    private final Host host;
+    private final EventLoop loop;
+    private final SocketDriver host;
     private final AtomicReference<String> refusal;
 
-    private CassandraObserver(Address address, Loop loop, Host host, AtomicReference<String> refusal) {
+    private CassandraObserver(Address address, EventLoop loop, SocketDriver host, AtomicReference<String> refusal) {
         this.address = address;
         this.loop = loop;
         this.host = host;
@@ -90,18 +90,18 @@ public final class CassandraObserver implements AutoCloseable {
             Consumer<? super CassandraEvent> listener)
             throws IOException {
         Sockets sockets = Sockets.bind(listen);
-        Loop loop = null;
+        EventLoop loop = null;
         try {
             Address known =
                     advertise.port() == 0 ? advertise.withPort(sockets.address().port()) : advertise;
             ObserverSettings settings = more.apply(ObserverSettings.of(cluster, known, contacts));
             Machine machine = new ObserverMachine(settings, new SplittableRandom(new SecureRandom().nextLong()));
             AtomicReference<String> refusal = new AtomicReference<>("");
-            loop = Loop.start("cassandra-observer");
-            Host host = loop.host(
+            loop = EventLoop.start("cassandra-observer");
+            SocketDriver host = loop.start(
                     tls == null ? machine : new TlsMachine(machine, tls),
                     sockets,
-                    HostSettings.named("cassandra-observer")
+                    DriverSettings.named("cassandra-observer")
                             .maxStreams(2 * MOST_NODES, MOST_NODES)
                             .streamIdle(IDLE),
                     event -> pass(event, listener, refusal));
@@ -123,7 +123,7 @@ public final class CassandraObserver implements AutoCloseable {
 
     private static void pass(Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> refusal) {
         if (event instanceof CassandraEvent published) listener.accept(published);
-        else if (event instanceof TlsMachine.Refused(String reason)) refusal.set(reason);
+        else if (event instanceof TlsMachine.Rejected(String reason)) refusal.set(reason);
     }
 
     /** The address at which nodes reach this observer. */

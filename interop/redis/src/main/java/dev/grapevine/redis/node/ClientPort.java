@@ -2,7 +2,7 @@ package dev.grapevine.redis.node;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisCommand;
-import dev.grapevine.runtime.Host;
+import dev.grapevine.runtime.SocketDriver;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -31,12 +31,12 @@ final class ClientPort implements AutoCloseable {
     private static final int MOST_LINE = 1 << 16;
     private static final long PAUSE_NANOS = 100_000_000;
 
-    private final Host host;
+    private final SocketDriver host;
     private final ServerSocket listener;
     private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
 
     /** @param listener bound; closed with this port */
-    ClientPort(Host host, ServerSocket listener) {
+    ClientPort(SocketDriver host, ServerSocket listener) {
         this.host = host;
         this.listener = listener;
         Thread.ofVirtual().name(host.name() + "-clients").start(this::accept);

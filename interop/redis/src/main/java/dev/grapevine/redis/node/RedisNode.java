@@ -9,9 +9,9 @@ import dev.grapevine.redis.RedisMachine;
 import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.RedisSettings;
 import dev.grapevine.redis.Slots;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import dev.grapevine.store.PrivateFile;
@@ -63,15 +63,15 @@ public final class RedisNode implements AutoCloseable {
     private final @Nullable Path file;
     private final CopyOnWriteArrayList<Consumer<? super RedisEvent>> listeners;
     private final CountDownLatch accepted = new CountDownLatch(1);
-    private final Loop loop;
-    private final Host host;
+    private final EventLoop loop;
+    private final SocketDriver host;
     private final ClientPort clients;
 
     RedisNode(
             RedisSettings settings,
             String nodesConf,
             @Nullable Path file,
-            Loop loop,
+            EventLoop loop,
             Sockets bus,
             ServerSocket clients,
             @Nullable SSLContext tls,
@@ -81,11 +81,11 @@ public final class RedisNode implements AutoCloseable {
         this.file = file;
         this.loop = loop;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
-        HostSettings limits = HostSettings.named("redis-" + settings.port())
+        DriverSettings limits = DriverSettings.named("redis-" + settings.port())
                 .maxStreams(MOST_STREAMS, MOST_STREAMS)
                 .streamIdle(IDLE);
         Machine machine = new RedisMachine(settings, nodesConf, random);
-        this.host = loop.host(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
+        this.host = loop.start(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
         this.clients = new ClientPort(host, clients);
     }
 
@@ -217,9 +217,9 @@ public final class RedisNode implements AutoCloseable {
         if (published instanceof RedisEvent.Changed(String nodesConf) && file != null)
             try {
                 PrivateFile.write(file, nodesConf);
-                host.disk(null);
+                host.reportDiskError(null);
             } catch (IOException failed) {
-                host.disk(failed);
+                host.reportDiskError(failed);
             }
         if (published instanceof RedisEvent.Happened happened && happened.kind() == RedisEvent.Kind.ACCEPTED)
             accepted.countDown();

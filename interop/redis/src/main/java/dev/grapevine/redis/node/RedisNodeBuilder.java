@@ -3,7 +3,7 @@ package dev.grapevine.redis.node;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
 import java.net.BindException;
@@ -132,7 +132,7 @@ public final class RedisNodeBuilder {
                     own.port() + BUS_OFFSET,
                     timeout.toMillis(),
                     true);
-            Loop loop = Loop.start("redis-" + own.port());
+            EventLoop loop = EventLoop.start("redis-" + own.port());
             try {
                 return new RedisNode(settings, stored, file, loop, bus, clients, tls, random, listeners);
             } catch (RuntimeException refused) {

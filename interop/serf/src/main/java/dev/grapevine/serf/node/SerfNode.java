@@ -3,9 +3,9 @@ package dev.grapevine.serf.node;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.SocketDriver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.QueryKey;
 import dev.grapevine.serf.SerfCommand;
@@ -57,7 +57,7 @@ public final class SerfNode implements AutoCloseable {
 
     private final String name;
     private final NodeAddress address;
-    private final Loop loop;
+    private final EventLoop loop;
     private final @Nullable SnapshotFile snapshot;
     private final @Nullable KeyringFile keyring;
     private final Map<Long, SerfQuery> queries = new ConcurrentHashMap<>(); // those that run, by the ids of their keys
@@ -66,11 +66,11 @@ public final class SerfNode implements AutoCloseable {
             new CopyOnWriteArrayList<>();
     private final SerfDialect dialect;
     private final long startNanos;
-    private final Host host;
+    private final SocketDriver host;
 
     SerfNode(
             SerfSettings settings,
-            Loop loop,
+            EventLoop loop,
             Sockets sockets,
             RandomGenerator random,
             @Nullable SnapshotFile snapshot,
@@ -84,8 +84,8 @@ public final class SerfNode implements AutoCloseable {
         this.startNanos = System.nanoTime();
         this.dialect = new SerfDialect(name);
         this.listeners.addAll(listeners);
-        HostSettings limits = HostSettings.named(name).maxStreams(MOST_INBOUND_STREAMS, MOST_OUTBOUND_STREAMS);
-        this.host = loop.host(new SerfMachine(settings, random), sockets, limits, this::onEvent);
+        DriverSettings limits = DriverSettings.named(name).maxStreams(MOST_INBOUND_STREAMS, MOST_OUTBOUND_STREAMS);
+        this.host = loop.start(new SerfMachine(settings, random), sockets, limits, this::onEvent);
     }
 
     /**

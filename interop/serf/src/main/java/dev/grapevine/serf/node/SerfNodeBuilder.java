@@ -1,8 +1,8 @@
 package dev.grapevine.serf.node;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.OwnAddress;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.AddressSelector;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
@@ -163,7 +163,7 @@ public final class SerfNodeBuilder {
                     .keys(ring)
                     .keyringStored(keyring != null);
             if (file != null) settings.snapshot(file.snapshot());
-            Loop loop = Loop.start("serf-" + settings.name());
+            EventLoop loop = EventLoop.start("serf-" + settings.name());
             try {
                 node = new SerfNode(
                         more.apply(settings), loop, sockets, random(!ring.isEmpty()), file, keyring, listeners);
@@ -206,7 +206,7 @@ public final class SerfNodeBuilder {
     private Address advertised(Address bound) throws IOException {
         if (advertise != null) return advertise.port() == 0 ? advertise.withPort(bound.port()) : advertise;
         if (!bound.isWildcard()) return bound;
-        Address own = OwnAddress.choose(bound.port());
+        Address own = AddressSelector.choose(bound.port());
         if (own == null)
             throw new SocketException(
                     "Failed to get final advertise address: No private IP address found, and explicit IP not provided");

@@ -1,0 +1,200 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Event;
+import dev.grapevine.membership.MembershipEvent.Isolated;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipEvent.NameConflict;
+import dev.grapevine.membership.MembershipEvent.PathBroken;
+import dev.grapevine.membership.MembershipEvent.Paused;
+import dev.grapevine.membership.MembershipEvent.Quarantined;
+import dev.grapevine.membership.MembershipEvent.Rejoined;
+import dev.grapevine.membership.MembershipEvent.SelfPreservationEnded;
+import dev.grapevine.membership.MembershipEvent.SelfPreservationStarted;
+import dev.grapevine.stack.NodeEvent.PacketsRejected;
+import dev.grapevine.topic.TopicEvent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Writes protocol events to the operator's log: membership changes with their reasons, rejected packets and lost
+ * messages. A steady cluster logs nothing. Output is rate-limited, with one summary line for what was suppressed.
+ * Called on the event loop, so the log itself is written asynchronously. Also emits the JFR events.
+ */
+final class EventLogger {
+    private static final Logger LOG = LoggerFactory.getLogger(Grapevine.class);
+    private static final long WINDOW_NANOS = 1_000_000_000;
+    private static final int MAX_LINES_PER_WINDOW = 20;
+    private static final int MAX_NAMES_PER_LINE = 5;
+
+    private record Line(Level level, String text) {}
+
+    private final String self;
+    private final Predicate<Level> enabled;
+    private final BiConsumer<Level, String> log;
+    private final ConcurrentLinkedQueue<Line> lines = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean writing = new AtomicBoolean();
+    private final List<String> joined = new ArrayList<>();
+    private long windowNanos = System.nanoTime();
+    private int written;
+    private int suppressed;
+
+    EventLogger(String self) {
+        this(self, LOG::isEnabledForLevel, (level, text) -> LOG.atLevel(level).log("{}: {}", self, text));
+    }
+
+    /** @param log called by one thread at a time, in order, and never on the event loop */
+    EventLogger(String self, Predicate<Level> enabled, BiConsumer<Level, String> log) {
+        this.self = self;
+        this.enabled = enabled;
+        this.log = log;
+    }
+
+    void started(String text) {
+        write(Level.INFO, text);
+    }
+
+    void onEvent(Event event) {
+        FlightEvents.record(self, event);
+        switch (event) {
+            case MemberChanged change -> onMemberChanged(change);
+            case PathBroken broken ->
+                write(
+                        broken.restored() ? Level.INFO : Level.WARN,
+                        broken.member().name() + " answers by "
+                                + (broken.restored() ? "" : "one path only, not by ")
+                                + broken.probeType().name().toLowerCase(Locale.ROOT)
+                                + (broken.restored() ? " again" : ""));
+            case Isolated isolated ->
+                write(
+                        Level.WARN,
+                        "nobody has answered for " + seconds(isolated.silentNanos())
+                                + ": this node may be cut off, or its seeds do not run");
+            case Rejoined rejoined ->
+                write(Level.INFO, rejoined.from() + " answers after " + seconds(rejoined.silentNanos()) + " of silence");
+            case SelfPreservationStarted started ->
+                write(
+                        Level.WARN,
+                        started.suspects() + " of " + started.viewSize()
+                                + " members cannot be reached: none is removed until this is over");
+            case SelfPreservationEnded ended ->
+                write(Level.INFO, "members can be reached again after " + seconds(ended.durationNanos()));
+            case NameConflict conflict -> write(Level.ERROR, conflict.message());
+            case Quarantined quarantined ->
+                write(
+                        Level.WARN,
+                        "the others found this node failed " + quarantined.failures()
+                                + " times: it returns when it has been well for "
+                                + seconds(quarantined.holdDownNanos()));
+            case Paused paused
+            when paused.pauseNanos() >= WINDOW_NANOS ->
+                write(
+                        Level.WARN,
+                        "this process did not run for " + seconds(paused.pauseNanos())
+                                + " (garbage collection, a suspended machine, too little processor time)");
+            case PacketsRejected rejected -> write(Level.WARN, message(rejected));
+            case TopicEvent.Lost lost ->
+                write(
+                        Level.WARN,
+                        "messages " + lost.first() + " to " + lost.last() + " of "
+                                + lost.publisher().origin() + " on the topic "
+                                + lost.publisher().topic() + " are lost here");
+            case TopicEvent.Missed missed ->
+                write(
+                        Level.WARN,
+                        "this node was away for " + seconds(missed.outageNanos())
+                                + ": nobody remembers any more which messages it has missed");
+            default -> {}
+        }
+    }
+
+    private static String message(PacketsRejected rejected) {
+        String problem = switch (rejected.reason()) {
+            case UNKNOWN_KEY -> "are sealed with a key that this node does not have";
+            case DECRYPTION_FAILED -> "are forged or damaged, or their key differs from ours";
+            case ENCRYPTION_MISMATCH -> "are sealed where this node speaks in clear, or the other way round";
+            case OTHER_CLUSTER -> "belong to a cluster of another name";
+            case UNKNOWN_VERSION -> "speak another version of the protocol";
+            default -> "cannot be read (" + rejected.reason() + ")";
+        };
+        return "packets from " + rejected.from() + " " + problem + "; " + rejected.packets() + " dropped";
+    }
+
+    private void onMemberChanged(MemberChanged change) {
+        String name = change.member().name();
+        if (name.equals(self)) return;
+        if (change.kind() == Kind.JOINED) {
+            if (enabled.test(Level.INFO))
+                joined.add(name); // batched, since a joining node learns of all members at once
+            return;
+        }
+        Level level = switch (change.kind()) {
+            case FAILED -> Level.WARN;
+            case LEFT, RESTARTED, RETURNED, REAPED -> Level.INFO;
+            default -> Level.DEBUG;
+        };
+        if (joined.contains(name)) logJoins();
+        String source = change.evidence().source();
+        write(
+                level,
+                name + " " + change.kind().name().toLowerCase(Locale.ROOT) + ": "
+                        + change.evidence().reason()
+                        + (source.isEmpty() || source.equals(name) || source.equals(self)
+                                ? ""
+                                : " (says " + source + ")"));
+    }
+
+    /** Flushes batched joins and the count of suppressed lines. Called after every input. */
+    void afterInput() {
+        if (joined.isEmpty() && suppressed == 0) return;
+        long now = System.nanoTime();
+        if (now - windowNanos < WINDOW_NANOS) return;
+        windowNanos = now;
+        written = 0;
+        if (suppressed > 0) add(Level.INFO, suppressed + " more lines like these were left out");
+        suppressed = 0;
+        if (!joined.isEmpty()) logJoins();
+    }
+
+    private void logJoins() {
+        String names = String.join(", ", joined.subList(0, Math.min(MAX_NAMES_PER_LINE, joined.size())));
+        if (joined.size() > MAX_NAMES_PER_LINE) names += " and " + (joined.size() - MAX_NAMES_PER_LINE) + " more";
+        add(Level.INFO, "new members: " + names);
+        joined.clear();
+    }
+
+    private static String seconds(long nanos) {
+        return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
+    }
+
+    private void write(Level level, String text) {
+        if (!enabled.test(level)) return;
+        long now = System.nanoTime();
+        if (suppressed == 0 && now - windowNanos >= WINDOW_NANOS) {
+            windowNanos = now;
+            written = 0;
+        }
+        if (++written > MAX_LINES_PER_WINDOW) suppressed++;
+        else add(level, text);
+    }
+
+    private void add(Level level, String text) {
+        lines.add(new Line(level, text));
+        if (!writing.getAndSet(true)) Thread.startVirtualThread(this::drain);
+    }
+
+    private void drain() {
+        do {
+            for (Line line; (line = lines.poll()) != null; ) log.accept(line.level(), line.text());
+            writing.set(false);
+        } while (!lines.isEmpty() && !writing.getAndSet(true));
+    }
+}

@@ -1,0 +1,83 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Event;
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.runtime.MachineObserver;
+import dev.grapevine.stack.NodeEvent.InspectionRequested;
+import dev.grapevine.stack.NodeMachine;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes a machine's events to the store, the log and the library's own handlers, and publishes the membership version
+ * and live count for lock-free reads by other threads.
+ */
+final class EventRouter implements MachineObserver {
+    private final NodeMachine machine;
+    private final ListenerRegistry listeners;
+    private final @Nullable Consumer<? super Event> store;
+    private final @Nullable EventLogger logger;
+    private final List<Event> early = new ArrayList<>(); // buffered until the internal handler is set; guarded by this
+    private @Nullable Consumer<? super Event> internalHandler; // guarded by this
+    private volatile long version;
+    private volatile int live;
+
+    /** @param store receives every event synchronously on the event loop, even without listeners */
+    EventRouter(
+            NodeMachine machine,
+            ListenerRegistry listeners,
+            @Nullable Consumer<? super Event> store,
+            @Nullable EventLogger logger) {
+        this.machine = machine;
+        this.listeners = listeners;
+        this.store = store;
+        this.logger = logger;
+        this.version = machine.membership().version();
+        this.live = machine.membership().liveMembers();
+    }
+
+    /**
+     * Sets the handler for events that must not queue behind application listeners: RPC requests, inspection requests
+     * and ring events. It is called on the event loop and must not block.
+     */
+    synchronized void setInternalHandler(Consumer<? super Event> handler) {
+        internalHandler = handler;
+        early.forEach(handler);
+        early.clear();
+    }
+
+    private synchronized void routeInternally(Event event) {
+        if (internalHandler == null) early.add(event);
+        else internalHandler.accept(event);
+    }
+
+    @Override
+    public boolean wants(Event event) {
+        if (store != null) store.accept(event);
+        if (logger != null) logger.onEvent(event);
+        boolean isRequest = event instanceof RequestReceived || event instanceof InspectionRequested;
+        if (isRequest || RingHandoff.concerns(event)) routeInternally(event);
+        return !isRequest && !listeners.isEmpty();
+    }
+
+    @Override
+    public boolean afterInput() {
+        long now = machine.membership().version();
+        int alive = machine.membership().liveMembers();
+        if (logger != null) logger.afterInput();
+        if (now == version && alive == live) return false;
+        version = now;
+        live = alive;
+        return true;
+    }
+
+    long version() {
+        return version;
+    }
+
+    int live() {
+        return live;
+    }
+}

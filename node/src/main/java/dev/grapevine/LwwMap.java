@@ -1,0 +1,98 @@
+package dev.grapevine;
+
+import dev.grapevine.state.Entry;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateKey;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replicated last-writer-wins (LWW) map, a CRDT that any node may write. Conflicts between concurrent writes and
+ * deletes are resolved by hybrid logical clock. A delete leaves a tombstone, so it also wins against older writes from
+ * members that were partitioned. Tombstones are garbage-collected once all members have been live for ten minutes, or
+ * beyond 100,000 tombstones.
+ * <pre>{@code
+ * node.state().lwwMap("config").put("mode", "blue");
+ * }</pre>
+ */
+public final class LwwMap {
+    /** A changed entry; {@code bytes} is null if it was deleted. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record Change(String key, byte @Nullable [] bytes) {
+        /** Returns the value decoded as UTF-8; null if the key was deleted. */
+        public @Nullable String asString() {
+            return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
+        }
+    }
+
+    private final Replica replica;
+    private final String namespace;
+
+    LwwMap(Replica replica, String name) {
+        this.replica = replica;
+        this.namespace = Namespaces.lwwMap(name);
+    }
+
+    /** Returns the value of a key from the local replica. */
+    public Optional<byte[]> get(String key) {
+        return replica.latest(StateKey.shared(namespace, key));
+    }
+
+    /** Returns the value of a key, decoded as UTF-8. */
+    public Optional<String> getString(String key) {
+        return get(key).map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    /** Returns the keys in ascending order. */
+    public Set<String> keys() {
+        return replica.names(namespace);
+    }
+
+    /** Sets the value of a key. */
+    public CompletableFuture<WriteResult> put(String key, byte[] value) {
+        return write(key, value);
+    }
+
+    /** Sets the value of a key to a UTF-8 string. */
+    public CompletableFuture<WriteResult> put(String key, String value) {
+        return write(key, value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Deletes a key, even one that this node has not seen yet: the tombstone wins against older writes still in flight.
+     */
+    public CompletableFuture<WriteResult> remove(String key) {
+        return write(key, null);
+    }
+
+    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, null, true);
+    }
+
+    /** Adds a listener for changes of keys with this prefix; an empty one matches all keys. */
+    public Subscription listen(String prefix, Consumer<? super Change> listener) {
+        return listen(key -> key.startsWith(prefix), listener);
+    }
+
+    /** Adds a listener for one key. */
+    public Subscription listenToKey(String key, Consumer<? super Change> listener) {
+        return listen(key::equals, listener);
+    }
+
+    private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
+        return replica.listen(namespace, keys, change -> {
+            if (!isSame(change.before(), change.after()))
+                listener.accept(new Change(change.key().name(), Replica.value(change.after())));
+        });
+    }
+
+    /** A concurrent write that loses the conflict changes the entry, but not its visible value. */
+    private static boolean isSame(Entry before, Entry after) {
+        return before.hasValue() ? after.hasValue() && before.latest().equals(after.latest()) : !after.hasValue();
+    }
+}

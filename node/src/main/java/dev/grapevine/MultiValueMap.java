@@ -1,0 +1,131 @@
+package dev.grapevine;
+
+import dev.grapevine.state.Entry;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.Sibling;
+import dev.grapevine.state.StateKey;
+import dev.grapevine.state.VersionVector;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replicated multi-value map, a CRDT that any node may write. As in Dynamo and Riak, concurrent writes are kept as
+ * siblings, and a write supersedes exactly the siblings in its causal context (dotted version vectors).
+ * <pre>{@code
+ * MultiValueMap carts = node.state().multiValueMap("carts");
+ * MultiValueMap.Read cart = carts.get("alice");
+ * carts.put("alice", merge(cart.values()), cart);
+ * }</pre>
+ */
+public final class MultiValueMap {
+    /** The siblings of a key together with their causal context. Pass it to the write that is based on it. */
+    public static final class Read {
+        private final List<byte[]> values = new ArrayList<>();
+        private final VersionVector context;
+
+        private Read(@Nullable Entry entry) {
+            context = entry == null ? VersionVector.EMPTY : entry.context();
+            if (entry != null)
+                for (Sibling sibling : entry.siblings())
+                    values.add(sibling.value().bytes().clone());
+        }
+
+        /** Returns the values: none if the key is absent, several after concurrent writes. */
+        public List<byte[]> values() {
+            return List.copyOf(values);
+        }
+
+        /** Returns the values decoded as UTF-8. */
+        public List<String> asStrings() {
+            return values.stream()
+                    .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
+                    .toList();
+        }
+
+        /** Returns whether there are conflicting values to merge. */
+        public boolean hasSiblings() {
+            return values.size() > 1;
+        }
+
+        @Override
+        public String toString() {
+            return asStrings().toString();
+        }
+    }
+
+    /** A changed key and its current siblings. */
+    public record Change(String key, Read current) {}
+
+    private final Replica replica;
+    private final String namespace;
+
+    MultiValueMap(Replica replica, String name) {
+        this.replica = replica;
+        this.namespace = Namespaces.multiValueMap(name);
+    }
+
+    /** Returns the siblings of a key from the local replica. */
+    public Read get(String key) {
+        return replica.read(store -> new Read(store.get(StateKey.shared(namespace, key))));
+    }
+
+    /** Returns the keys in ascending order. */
+    public Set<String> keys() {
+        return replica.names(namespace);
+    }
+
+    /** Sets a key, superseding all siblings on the local replica. */
+    public CompletableFuture<WriteResult> put(String key, byte[] value) {
+        return write(key, value, null);
+    }
+
+    /** Sets a key to a UTF-8 string, superseding all siblings on the local replica. */
+    public CompletableFuture<WriteResult> put(String key, String value) {
+        return write(key, value.getBytes(StandardCharsets.UTF_8), null);
+    }
+
+    /** Sets a key, superseding exactly the siblings in {@code context}. Concurrent values remain. */
+    public CompletableFuture<WriteResult> put(String key, byte[] value, Read context) {
+        return write(key, value, context);
+    }
+
+    /** Sets a key to a UTF-8 string, superseding exactly the siblings in {@code context}. */
+    public CompletableFuture<WriteResult> put(String key, String value, Read context) {
+        return write(key, value.getBytes(StandardCharsets.UTF_8), context);
+    }
+
+    /** Deletes all siblings on the local replica. A concurrent write survives. */
+    public CompletableFuture<WriteResult> remove(String key) {
+        return write(key, null, null);
+    }
+
+    /** Deletes exactly the siblings in {@code context}. */
+    public CompletableFuture<WriteResult> remove(String key, Read context) {
+        return write(key, null, context);
+    }
+
+    private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable Read context) {
+        return replica.write(() -> StateKey.shared(namespace, key), value, context == null ? null : context.context, false);
+    }
+
+    /** Adds a listener for changes of keys with this prefix; an empty one matches all keys. */
+    public Subscription listen(String prefix, Consumer<? super Change> listener) {
+        return listen(key -> key.startsWith(prefix), listener);
+    }
+
+    /** Adds a listener for one key. */
+    public Subscription listenToKey(String key, Consumer<? super Change> listener) {
+        return listen(key::equals, listener);
+    }
+
+    private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
+        return replica.listen(
+                namespace, keys, change -> listener.accept(new Change(change.key().name(), new Read(change.after()))));
+    }
+}

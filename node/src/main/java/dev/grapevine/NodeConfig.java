@@ -1,0 +1,73 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.recorder.Recorder;
+import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.AddressSelector;
+import dev.grapevine.runtime.AdvertisedHost;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.state.StateReplica;
+import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.KeyRing;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.jspecify.annotations.Nullable;
+
+/** The settings collected by {@link Grapevine.Builder}, with their defaults. Null means unset, or the default of the profile. */
+final class NodeConfig {
+final String name;
+    final List<String> seeds = new ArrayList<>();
+    
+    String cluster = "default";
+    Profile profile = Profile.LAN;
+    @Nullable Duration probeInterval;
+    @Nullable Duration suspicionTimeout;
+    double phiThreshold;
+    @Nullable Duration reapFailedAfter;
+    boolean partialView;
+    boolean inspectable = true;
+    Address bind = Address.loopback(0);
+    @Nullable String advertised;
+    Tags tags = Tags.NONE;
+    @Nullable KeyRing keys;
+    boolean allowPlaintext;
+    @Nullable Path dataDirectory;
+    Duration fsyncInterval = Duration.ofSeconds(1);
+    GossipMode gossipMode = GossipMode.PUSH_PULL;
+    int fanout = 1;
+    @Nullable Duration gossipInterval;
+    @Nullable Executor executor;
+    ProtocolSettings protocols = ProtocolSettings.DEFAULT;
+    @Nullable RecorderSettings recording;
+
+    
+NodeConfig(String name) { this.name = name; }
+}

@@ -1,0 +1,205 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.recorder.Recorder;
+import dev.grapevine.recorder.RecorderSettings;
+import dev.grapevine.rumor.RumorSettings;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.AddressSelector;
+import dev.grapevine.runtime.AdvertisedHost;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.stack.NodeMachine;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.stack.ProtocolSettings;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.state.StateReplica;
+import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.KeyRing;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.jspecify.annotations.Nullable;
+
+/** Starts one node: validates its settings, binds its sockets, restores its state and wires its parts together. */
+final class NodeLauncher {
+    private static final int MAX_INBOUND_STREAMS = 1_100; // above the protocol's own limit
+
+    private static final int MAX_BUFFERED_BYTES = 32 << 20; // the largest message plus the data queued behind it
+
+    private static final String GENERATOR = "L64X128MixRandom";
+
+private final NodeConfig config;
+private final ListenerRegistry listeners = new ListenerRegistry();
+
+NodeLauncher(NodeConfig config) { this.config = config; }
+
+/** @param setup called with the node before any event is delivered; null for none */
+Grapevine start(@Nullable Consumer<? super Grapevine> setup) {
+if (setup == null) return withBinding(binding -> run(binding, node -> {}));
+Subscription placeholder = listeners.add(event -> {}); // events are dropped while there is no listener
+try { return withBinding(binding -> run(binding, setup)); } finally { placeholder.close(); }
+}
+
+    private <T> T withBinding(Function<Binding, T> starter) {
+        try (Binding binding = Environment.current().bind(config.name, config.bind)) {
+            if (binding.isSimulated() && config.executor != null)
+                throw new IllegalArgumentException("executor cannot be set in a simulation, which runs listeners in virtual time");
+            for (String seed : config.seeds)
+                if (config.bind.port() == 0 && !binding.isSimulated() && !SeedParser.hasPort(seed))
+                    throw new IllegalArgumentException("seed \"" + seed + "\" needs a port (HOST:PORT), since this node binds an ephemeral port");
+            return starter.apply(binding);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static SplittableGenerator random(long seed) {
+        return RandomGeneratorFactory.<SplittableGenerator>of(GENERATOR).create(seed);
+    }
+
+    private DriverSettings driverSettings() {
+        return DriverSettings.named(config.name)
+                .maxStreams(MAX_INBOUND_STREAMS, 64)
+                .maxBufferedBytes(MAX_BUFFERED_BYTES)
+                .listeners(config.executor);
+    }
+
+    private NodeSettings settings(Binding binding, @Nullable AdvertisedHost advertisedHost, @Nullable NodeStore store) {
+        Address advertised = advertisedHost == null ? advertisedAddress(binding.address()) : advertisedHost.address();
+        if (config.keys == null
+                && !config.allowPlaintext
+                && !binding.isSimulated()
+                && !(binding.address().isLoopback() && advertised.isLoopback())) {
+            throw new IllegalArgumentException("a node on " + advertised
+                    + " needs an encryptionKey, or allowPlaintext to run unencrypted");
+        }
+        MembershipSettings membership = MembershipSettings.of(config.profile);
+        if (config.probeInterval != null) membership = membership.probeInterval(config.probeInterval);
+        if (config.suspicionTimeout != null) membership = membership.suspicionTimeout(config.suspicionTimeout);
+        if (config.phiThreshold > 0) membership = membership.phiAccrual(config.phiThreshold);
+        if (config.reapFailedAfter != null) membership = membership.reapFailedAfter(config.reapFailedAfter);
+        if (config.partialView) membership = membership.withPartialView();
+        if (config.partialView && config.dataDirectory != null)
+            throw new IllegalArgumentException("partialView cannot be combined with dataDirectory");
+        long periodNanos = config.gossipInterval == null ? membership.gossipIntervalNanos() : config.gossipInterval.toNanos();
+        return binding.adjusted(new NodeSettings(
+                config.cluster,
+                config.name,
+                store == null ? binding.epochMillis() : store.nextGeneration(binding.epochMillis()),
+                advertised,
+                config.tags,
+                config.keys,
+                binding.entropy(),
+                membership,
+                new RumorSettings(periodNanos, config.fanout, config.gossipMode, false),
+                store == null ? List.of() : store.addresses(),
+                config.protocols.withPersistState(store != null)));
+    }
+
+    private Grapevine run(Binding binding, Consumer<? super Grapevine> setup) {
+        NodeStore store = config.dataDirectory == null ? null : new NodeStore(config.dataDirectory, config.fsyncInterval);
+        Recorder recorder = null;
+        Driver driver = null;
+        try {
+            long randomSeed = binding.randomSeed();
+            AdvertisedHost advertisedHost = resolveAdvertisedHost(binding);
+            NodeSettings settings = settings(binding, advertisedHost, store);
+            NodeMachine machine =
+                    new NodeMachine(settings, random(randomSeed), binding.shared(MemberInterner.class, MemberInterner::new));
+            EventLogger logger = binding.isSimulated() ? null : new EventLogger(config.name);
+            EventRouter router = new EventRouter(machine, listeners, store == null ? null : store::onEvent, logger);
+            if (config.recording != null) recorder = Recorder.open(config.recording, NodeMachine.KIND, config.name, randomSeed, settings);
+            Machine hosted = recorder == null ? machine : recorder.wrap(machine);
+            if (store != null) restore(machine.state(), hosted, binding.epochMillis(), store);
+            if (logger != null)
+                logger.started("listening on " + binding.address() + ", cluster \"" + config.cluster + "\", "
+                        + (config.keys == null ? "plaintext" : "encrypted"));
+            driver = binding.run(hosted, driverSettings(), listeners::publish, router);
+            if (store != null) store.onError(driver::reportDiskError);
+            NodeResources resources = new NodeResources(config.name, store, recorder);
+            Grapevine node = new Grapevine(config.name, machine, driver, router, resources, listeners, config.inspectable);
+            if (config.advertised == null && binding.address().isWildcard()) {
+                Driver running = driver;
+                AdvertisedHost.watchLocalAddresses(
+                        binding.address().port(),
+                        node::isClosed,
+                        addresses -> running.command(new MemberCommand.SetListenAddresses(addresses)));
+            }
+            node.setPendingSeeds(config.seeds);
+            setup.accept(node);
+            driver.open();
+            node.joinSeeds();
+            if (store != null) ServiceRegistry.scheduleRestartCleanup(node, driver);
+            if (advertisedHost != null) advertisedHost.watch(node::isClosed, node::setAdvertised);
+            return node;
+        } catch (RuntimeException | Error e) {
+            if (driver != null) driver.close();
+            if (recorder != null) recorder.close();
+            try {
+                if (store != null) store.close();
+            } catch (RuntimeException suppressed) {
+                e.addSuppressed(suppressed);
+            }
+            throw e;
+        }
+    }
+
+    /** Replays the persisted state as the machine's first inputs, before peers or the application can reach it. */
+    private void restore(StateReplica state, Machine machine, long epochMillis, NodeStore store) {
+        Effects effects = new Effects();
+        machine.handle(new Input.WallClock(epochMillis), 0, effects);
+        store.restore(state, command -> {
+            machine.handle(new Input.CommandReceived(0, command), 0, effects);
+            for (Effect effect : effects.list())
+                if (effect instanceof Effect.Publish(StateEvent.Persist persist)) store.onEvent(persist);
+            effects.clear();
+        });
+    }
+
+    /** Resolves the advertised host or interface name; returns null if an IP literal or nothing is advertised. */
+    private @Nullable AdvertisedHost resolveAdvertisedHost(Binding binding) {
+        if (config.advertised == null || Address.parse(config.advertised, 0) != null) return null;
+        if (binding.isSimulated())
+            throw new IllegalArgumentException("advertise must be an IP address in a simulation: " + config.advertised);
+        int colon = config.advertised.indexOf(':');
+        return colon < 0
+                ? AdvertisedHost.find(config.advertised, binding.address().port())
+                : AdvertisedHost.find(config.advertised.substring(0, colon), Integer.parseInt(config.advertised.substring(colon + 1)));
+    }
+
+    private Address advertisedAddress(Address bound) {
+        if (config.advertised != null) return parseBindAddress(config.advertised, bound.port());
+        if (!bound.isWildcard()) return bound;
+        Address selected = AddressSelector.choose(bound.port());
+        if (selected == null)
+            throw new IllegalArgumentException("no private address found for a wildcard bind: set \"advertise\" to the address at which other members reach this node");
+        return selected;
+    }
+
+    static Address parseBindAddress(String text, int port) {
+        Address address = Address.parse(text, port);
+        if (address == null) throw new IllegalArgumentException("invalid bind address \"" + text + "\": expected IP or IP:PORT, such as 10.0.0.5:7946");
+        return address;
+    }
+}

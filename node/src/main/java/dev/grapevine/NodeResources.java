@@ -1,0 +1,52 @@
+package dev.grapevine;
+
+import dev.grapevine.recorder.Recorder;
+import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** The files and JMX registration of a node, released when it stops. Thread-safe. */
+final class NodeResources {
+    private final String name;
+    private final @Nullable NodeStore store;
+    private final @Nullable Recorder recorder;
+    private @Nullable NodeBean bean; // guarded by this, like everything below
+    private @Nullable UncheckedIOException closeFailure;
+    private boolean released;
+
+    NodeResources(String name, @Nullable NodeStore store, @Nullable Recorder recorder) {
+        this.name = name;
+        this.store = store;
+        this.recorder = recorder;
+    }
+
+    /** Returns the node's store; null without a data directory. */
+    @Nullable
+    NodeStore store() {
+        return store;
+    }
+
+    synchronized void publishMBean(Grapevine node) {
+        if (!released) bean = new NodeBean(node);
+    }
+
+    /** Releases everything. Idempotent; a concurrent caller blocks until it is done. */
+    synchronized void release() {
+        if (released) return;
+        released = true;
+        if (bean != null) bean.close();
+        if (recorder != null) recorder.close();
+        try {
+            if (store != null) store.close();
+        } catch (UncheckedIOException e) {
+            LoggerFactory.getLogger(Grapevine.class)
+                    .error("{} closed, but its last changes could not be persisted", name, e);
+            closeFailure = e;
+        }
+    }
+
+    /** Rethrows the failure of the final write in {@link #release}, if any. */
+    synchronized void throwIfCloseFailed() {
+        if (closeFailure != null) throw closeFailure;
+    }
+}

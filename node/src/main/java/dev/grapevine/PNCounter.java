@@ -1,0 +1,47 @@
+package dev.grapevine;
+
+import dev.grapevine.state.CounterState;
+import dev.grapevine.state.Namespaces;
+import dev.grapevine.state.StateCommand;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+
+/**
+ * A replicated counter that any node may increment or decrement (a PN-counter CRDT). Each change counts exactly once.
+ * <pre>{@code
+ * node.state().counter("requests").add(1);
+ * }</pre>
+ */
+public final class PNCounter {
+    private final Replica replica;
+    private final String name;
+
+    PNCounter(Replica replica, String name) {
+        this.replica = replica;
+        this.name = name;
+    }
+
+    /** Returns the sum of all changes on the local replica. */
+    public long value() {
+        return replica.read(store -> CounterState.value(store, name));
+    }
+
+    /**
+     * Adds to the counter.
+     *
+     * @param delta positive or negative, at most 2^40 in magnitude
+     */
+    public CompletableFuture<WriteResult> add(long delta) {
+        return replica.update(new StateCommand.Increment(name, delta));
+    }
+
+    /** Adds a listener for the value. Rapid changes may be coalesced. */
+    public Subscription listen(LongConsumer listener) {
+        AtomicLong last = new AtomicLong(value());
+        return replica.listen(Namespaces.counter(name), key -> true, change -> {
+            long now = value();
+            if (last.getAndSet(now) != now) listener.accept(now);
+        });
+    }
+}

@@ -1,0 +1,64 @@
+package dev.grapevine;
+
+import dev.grapevine.core.Convergence;
+import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.state.StateStore;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Reports on state replication at this node. */
+public final class ReplicationStatus {
+    private final Replica replica;
+
+    ReplicationStatus(Replica replica) {
+        this.replica = replica;
+        
+    }
+
+    /**
+     * Returns how many members are known to have all of this node's writes. Each call enables tracking for the next
+     * minute. The first result covers only writes that a caller waited for; after a few gossip rounds it covers all
+     * writes.
+     */
+    public Convergence convergence() {
+        startTracking();
+        return replica.driver().read(() -> replica.machine().get().convergence());
+    }
+
+    /** Adds a listener for changes of {@link #convergence}. */
+    public Subscription onConvergence(Consumer<? super Convergence> listener) {
+        Subscription subscription = replica.listeners().add(event -> {
+            if (event instanceof StateEvent.Changed) startTracking(); // tracking stops after a minute
+            if (event instanceof StateEvent.ConvergenceChanged(Convergence now)) listener.accept(now);
+        });
+        startTracking();
+        return subscription;
+    }
+
+    private void startTracking() {
+        replica.driver().command(new StateCommand.TrackConvergence());
+    }
+
+    /** Returns a hash of the visible state. It is equal on nodes that have converged. */
+    public long digest() {
+        return replica.read(StateStore::contentHash);
+    }
+
+    /** Returns the number of keys with a value. */
+    public int size() {
+        return replica.read(StateStore::size);
+    }
+
+    /** Returns the number of tombstones kept because some member may not have seen them yet. */
+    public int tombstones() {
+        return replica.read(StateStore::tombstones);
+    }
+
+    /** Returns the total bytes sent for state replication. */
+    public long sentBytes() {
+        return replica.driver().read(() -> replica.machine().get().sentBytes());
+    }
+
+}

@@ -1,0 +1,136 @@
+package dev.grapevine;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import dev.grapevine.rpc.RequestReceived;
+import dev.grapevine.rpc.RpcCommand;
+import dev.grapevine.rpc.RpcProtocol;
+import dev.grapevine.rpc.RpcStatus;
+import dev.grapevine.runtime.Driver;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/**
+ * Sends RPC requests and dispatches incoming ones to their handlers. Requests from one member are handled sequentially,
+ * and those from different members in parallel, independently of the listeners.
+ */
+final class RpcDispatcher {
+    private static final long RETRY_NANOS = 50_000_000;
+
+
+    // The machine only limits requests that have not timed out. This bounds those queued behind a handler that hangs.
+    private static final long MAX_QUEUED_BYTES = 128 << 20;
+    private static final long REQUEST_OVERHEAD_BYTES = 2_048; // estimated overhead per request
+
+    private final Driver driver;
+    private final KeyedExecutor executor;
+    private final RingHandoff rings;
+    private final Map<String, Consumer<? super Request>> handlers = new ConcurrentHashMap<>();
+    private final AtomicLong queuedBytes = new AtomicLong();
+
+    RpcDispatcher(Driver driver, RingHandoff rings) {
+        this.driver = driver;
+        this.executor = new KeyedExecutor(driver.executor());
+        this.rings = rings;
+    }
+
+    /** @param key the ring key; empty if the request is addressed to the member by name */
+    CompletableFuture<Response> request(String member, String handler, String key, byte[] payload, Duration timeout) {
+        Objects.requireNonNull(member, "member must not be null");
+        Objects.requireNonNull(handler, "handler must not be null");
+        RpcCommand command = new RpcCommand.Request(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
+        return driver.command(command, reply -> {
+            RpcProtocol.Result result = (RpcProtocol.Result) reply;
+            if (result.status() == RpcStatus.OK) return new Response(member, result.payload());
+            throw new RpcException(
+                    member,
+                    handler,
+                    RpcException.Reason.valueOf(result.status().name()),
+                    new String(result.payload(), StandardCharsets.UTF_8));
+        });
+    }
+
+    /** Sends a request to the current owner of a key, and retries while ownership is moving. */
+    CompletableFuture<Response> requestOwner(Ring ring, String key, byte[] payload, long deadlineNanos) {
+        String owner = ring.owner(key).orElse(null);
+        if (owner == null) return CompletableFuture.failedFuture(new RpcException(ring, key));
+        Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - driver.nowNanos()));
+        return request(owner, ring.name(), key, payload, remaining).exceptionallyCompose(error -> {
+            Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+            boolean retryable = cause instanceof RpcException rpcError
+                    && (rpcError.reason() == RpcException.Reason.NOT_OWNER
+                            || rpcError.reason() == RpcException.Reason.MEMBER_GONE
+                            || rpcError.reason() == RpcException.Reason.RESTARTED);
+            if (!retryable || deadlineNanos - driver.nowNanos() < RETRY_NANOS) return CompletableFuture.failedFuture(error);
+            // Async, so that application code never runs on the JDK's shared timeout thread.
+            return driver.<Void>promise()
+                    .completeOnTimeout(null, RETRY_NANOS, NANOSECONDS)
+                    .thenComposeAsync(ignored -> requestOwner(ring, key, payload, deadlineNanos), driver.executor());
+        });
+    }
+
+    Subscription register(String name, Consumer<? super Request> handler) {
+        RpcProtocol.checkHandler(name);
+        if (handlers.putIfAbsent(name, handler) != null)
+            throw new IllegalStateException("a handler named " + name + " is already registered");
+        try {
+            if (!driver.post(new RpcCommand.SetHandler(name, true))
+                    && !driver.closed().isDone())
+                throw new RejectedExecutionException("cannot register handler " + name + ": command queue is full");
+            driver.read(() -> name); // barrier: the handler is registered when this method returns
+        } catch (RejectedExecutionException e) {
+            handlers.remove(name);
+            throw e;
+        }
+        return () -> {
+            if (handlers.remove(name, handler)) driver.post(new RpcCommand.SetHandler(name, false));
+        };
+    }
+
+    /** Queues an incoming request. Called on the event loop. */
+    void onRequestReceived(RequestReceived received) {
+        long bytes = REQUEST_OVERHEAD_BYTES + received.payload().length;
+        if (queuedBytes.get() + bytes > MAX_QUEUED_BYTES) {
+            new Request(received, driver).rejectBusy();
+            return;
+        }
+        queuedBytes.addAndGet(bytes);
+        executor.execute(received.sender(), () -> {
+            queuedBytes.addAndGet(-bytes);
+            handle(received);
+        });
+    }
+
+    private void handle(RequestReceived received) {
+        
+        // Shed requests whose sender has timed out, or an overloaded member would never catch up.
+        if (driver.nowNanos() - driver.startNanos() >= received.deadlineNanos()) return;
+        Request request = new Request(received, driver);
+        Ring ring = received.key().isEmpty() ? null : rings.find(received.handler());
+        if (ring != null && !ring.beginRequest(received.key())) {
+            request.rejectNotOwner();
+            return;
+        }
+        Consumer<? super Request> handler = handlers.get(received.handler());
+        try {
+            if (handler == null) throw new IllegalStateException("the handler was closed");
+            handler.accept(request);
+            request.respondEmptyIfPending();
+        } catch (RuntimeException e) {
+            request.fail(e); // reported to the sender
+        } catch (Error e) {
+            request.fail(e);
+            throw e;
+        } finally {
+            if (ring != null) ring.endRequest(received.key());
+        }
+    }
+}

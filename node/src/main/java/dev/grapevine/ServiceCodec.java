@@ -1,0 +1,98 @@
+package dev.grapevine;
+
+import dev.grapevine.Service.Check;
+import dev.grapevine.Service.Health;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes a service as a human-readable node state value: {@code
+ * web?port=8080&tag=v2&meta=zone:a&check=ttl:Alive:passing:}.
+ */
+final class ServiceCodec {
+    private static final int MAX_CHARS = 16_384;
+
+    private ServiceCodec() {}
+
+    static String format(Service service) {
+        StringBuilder text = new StringBuilder(encode(service.name())).append('?');
+        if (!service.address().isEmpty()) add(text, "address", service.address());
+        if (service.port() != 0) add(text, "port", String.valueOf(service.port()));
+        if (service.weight() != 1) add(text, "weight", String.valueOf(service.weight()));
+        if (!service.expiry().isZero()) add(text, "expiry", service.expiry().toString());
+        for (String tag : service.tags()) add(text, "tag", tag);
+        service.sortedMetadata().forEach((name, value) -> add(text, "meta", name, value));
+        for (Check check : service.checks())
+            add(
+                    text,
+                    "check",
+                    check.id(),
+                    check.name(),
+                    check.health().name().toLowerCase(Locale.ROOT),
+                    check.output());
+        if (text.length() > MAX_CHARS)
+            throw new IllegalArgumentException("registration of service " + service.name() + " is too large: " + text.length() + " characters, the limit is " + MAX_CHARS);
+        return text.toString();
+    }
+
+    private static void add(StringBuilder text, String field, String... values) {
+        if (text.charAt(text.length() - 1) != '?') text.append('&');
+        text.append(field).append('=');
+        for (int i = 0; i < values.length; i++) text.append(i == 0 ? "" : ":").append(encode(values[i]));
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    /** Parses a value written by a peer; returns null if it is malformed. Unknown fields are ignored. */
+    static @Nullable Service parse(String id, String text) {
+        int end = text.indexOf('?');
+        if (end < 0 || text.length() > MAX_CHARS) return null;
+        try {
+            Service service = Service.named(decode(text.substring(0, end))).id(id);
+            List<String> tags = new ArrayList<>();
+            Map<String, String> metadata = new HashMap<>();
+            for (String field : text.substring(end + 1).split("&")) {
+                int equals = field.indexOf('=');
+                if (equals < 0) continue;
+                List<String> values = Arrays.stream(field.substring(equals + 1).split(":", -1))
+                        .map(ServiceCodec::decode)
+                        .toList();
+                String value = values.getFirst();
+                switch (field.substring(0, equals)) {
+                    case "address" -> service = service.address(value);
+                    case "port" -> service = service.port(Integer.parseInt(value));
+                    case "weight" -> service = service.weight(Integer.parseInt(value));
+                    case "expiry" -> service = service.expiry(Duration.parse(value));
+                    case "tag" -> tags.add(value);
+                    case "meta" -> metadata.put(value, values.get(1));
+                    case "check" ->
+                        service = service.with(new Check(
+                                value,
+                                values.get(1),
+                                Health.valueOf(values.get(2).toUpperCase(Locale.ROOT)),
+                                values.get(3)));
+                    default -> {}
+                }
+            }
+            return service.tags(tags.toArray(String[]::new)).metadata(metadata);
+        } catch (IllegalArgumentException | IndexOutOfBoundsException | DateTimeException e) {
+            return null;
+        }
+    }
+
+    private static String decode(String text) {
+        return URLDecoder.decode(text, StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,238 @@
+package dev.grapevine;
+
+import dev.grapevine.Service.Health;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.RuntimeEvent;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The service registry. Each node registers its own services, which are replicated to all members; lookups are local.
+ * After a restart with a data directory, a node's previous services stay registered for one minute and are then removed
+ * unless it has registered them again.
+ * <pre>{@code
+ * node.services().register(Service.named("web").port(8080));
+ * List<Instance> web = other.services().healthy("web");
+ * }</pre>
+ */
+public final class ServiceRegistry {
+    /**
+     * A service instance.
+     *
+     * @param node the member that hosts it
+     * @param service its registration
+     */
+    public record Instance(Member node, Service service) {
+        /** Returns the worst status of the service's checks, or critical if the node has failed. */
+        public Health health() {
+            return node.isLive() ? service.health() : Health.CRITICAL;
+        }
+
+        /** Returns the address for clients: the service's own if it has one, otherwise the node's. */
+        public String address() {
+            return service.address().isEmpty() ? node.address().host() : service.address();
+        }
+    }
+
+    /** How long the services of a previous process stay registered. */
+    private static final long RESTART_GRACE_NANOS = 60_000_000_000L;
+
+    private static final String PREFIX = "service/";
+
+    private final Grapevine node;
+    private final ServiceReaper reaper;
+    private final Set<String> registered = new HashSet<>(); // ids registered by this process; guarded by itself
+    private final CopyOnWriteArrayList<Consumer<? super String>> listeners = new CopyOnWriteArrayList<>();
+    private final Map<String, SortedMap<String, Service>> byOwner = new HashMap<>(); // by id; guarded by this
+    // Indexed by service name, owner and id; guarded by this.
+    private final SortedMap<String, SortedMap<String, SortedMap<String, Service>>> byName = new TreeMap<>();
+    private Map<String, Member> members = Map.of(); // guarded by this
+    private long version = -1; // of members
+
+    ServiceRegistry(Grapevine node, Driver driver) {
+        this.node = node;
+        this.reaper = new ServiceReaper(node, driver, this);
+        node.state().nodeState().listen(PREFIX, change -> refresh(change.owner(), change.key()));
+        node.onMember(this::memberChanged);
+        node.listen(event -> {
+            if (event instanceof RuntimeEvent.EventsLost) readAll();
+        });
+        readAll();
+        reaper.registerHandler();
+    }
+
+    /** Rebuilds the index: at startup, and after events were dropped because of a slow listener. */
+    private void readAll() {
+        List<Member> all = node.members();
+        Set<String> owners = new TreeSet<>();
+        for (Member member : all) owners.add(member.name());
+        synchronized (this) {
+            owners.addAll(byOwner.keySet());
+        }
+        reaper.retainFailed(all);
+        owners.forEach(this::refreshAll);
+        notifyListeners(names());
+    }
+
+    /** Schedules the removal of services restored from disk that this process does not register again. */
+    static void scheduleRestartCleanup(Grapevine node, Driver driver) {
+        driver.<Void>promise()
+                .completeOnTimeout(null, RESTART_GRACE_NANOS, TimeUnit.NANOSECONDS)
+                .thenRunAsync(() -> node.services().removeStaleRegistrations(), driver.executor());
+    }
+
+    /**
+     * Registers a service on this node, replacing any service with the same id.
+     *
+     * @return completes when the write is applied locally; fails if the registration is too large
+     */
+    public CompletableFuture<WriteResult> register(Service service) {
+        try {
+            String text = ServiceCodec.format(service);
+            synchronized (registered) {
+                registered.add(service.id());
+                return node.state().nodeState().put(PREFIX + service.id(), text);
+            }
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Deregisters a service of this node. */
+    public CompletableFuture<WriteResult> deregister(String id) {
+        synchronized (registered) {
+            registered.remove(id);
+            return node.state().nodeState().remove(PREFIX + id);
+        }
+    }
+
+    /** Removes the services that only a previous process of this node registered. */
+    private void removeStaleRegistrations() {
+        synchronized (registered) {
+            for (String key : node.state().nodeState().of(node.name()).keySet())
+                if (key.startsWith(PREFIX) && !registered.contains(key.substring(PREFIX.length())))
+                    node.state().nodeState().remove(key);
+        }
+    }
+
+    /** Returns all instances of a service, including unhealthy ones, sorted by node and id. */
+    public synchronized List<Instance> find(String name) {
+        List<Instance> found = new ArrayList<>();
+        byName.getOrDefault(name, new TreeMap<>()).forEach((owner, services) -> {
+            Member member = member(owner);
+            if (member != null) for (Service service : services.values()) found.add(new Instance(member, service));
+        });
+        return found;
+    }
+
+    /** Returns the instances of a service whose checks all pass and whose node is live. */
+    public List<Instance> healthy(String name) {
+        return find(name).stream()
+                .filter(instance -> instance.health() == Health.PASSING)
+                .toList();
+    }
+
+    /** Returns the services of a member. */
+    public synchronized List<Service> of(String member) {
+        return List.copyOf(byOwner.getOrDefault(member, new TreeMap<>()).values());
+    }
+
+    /** Returns the names of all services in ascending order. */
+    public synchronized Set<String> names() {
+        return new TreeSet<>(byName.keySet());
+    }
+
+    /**
+     * Adds a listener that receives a service's name whenever one of its instances is registered, deregistered or
+     * changes health, or the instance's node changes status.
+     */
+    public Subscription listen(Consumer<? super String> listener) {
+        listeners.add(listener);
+        return () -> listeners.remove(listener);
+    }
+
+    private synchronized @Nullable Member member(String name) {
+        if (version != node.version()) {
+            Grapevine.Snapshot now = node.snapshot();
+            Map<String, Member> fresh = new HashMap<>();
+            for (Member member : now.members()) fresh.put(member.name(), member);
+            members = fresh;
+            version = now.version();
+        }
+        return members.get(name);
+    }
+
+    private synchronized List<String> namesOf(String owner) {
+        return byOwner.getOrDefault(owner, new TreeMap<>()).values().stream()
+                .map(Service::name)
+                .toList();
+    }
+
+    private void memberChanged(MemberChanged change) {
+        String name = change.member().name();
+        if (reaper.onMemberChanged(change)) refreshAll(name);
+        notifyListeners(new HashSet<>(namesOf(name)));
+    }
+
+    /** Re-reads all services of a member. */
+    void refreshAll(String owner) {
+        Set<String> keys = new TreeSet<>(node.state().nodeState().of(owner).keySet());
+        for (Service listed : of(owner)) keys.add(PREFIX + listed.id());
+        for (String key : keys) if (key.startsWith(PREFIX)) refresh(owner, key);
+    }
+
+    /** Re-reads one entry from the replica instead of applying the event, so the order of events does not matter. */
+    private void refresh(String owner, String key) {
+        String id = key.substring(PREFIX.length());
+        Set<String> names = new HashSet<>();
+        synchronized (this) {
+            Service now = node.state().nodeState()
+                    .get(owner, key)
+                    .map(bytes -> ServiceCodec.parse(id, new String(bytes, StandardCharsets.UTF_8)))
+                    .filter(service ->
+                            service.expiry().isZero() || !reaper.isExpired(service.expiry(), owner, member(owner)))
+                    .orElse(null);
+            SortedMap<String, Service> services = byOwner.computeIfAbsent(owner, k -> new TreeMap<>());
+            Service before = now == null ? services.remove(id) : services.put(id, now);
+            if (services.isEmpty()) byOwner.remove(owner);
+            if (Objects.equals(before, now)) return;
+            if (before != null) {
+                names.add(before.name());
+                // Both maps exist while they contain a service.
+                SortedMap<String, SortedMap<String, Service>> owners =
+                        Objects.requireNonNull(byName.get(before.name()));
+                SortedMap<String, Service> instances = Objects.requireNonNull(owners.get(owner));
+                instances.remove(id);
+                if (instances.isEmpty()) owners.remove(owner);
+                if (owners.isEmpty()) byName.remove(before.name());
+            }
+            if (now != null) {
+                names.add(now.name());
+                byName.computeIfAbsent(now.name(), k -> new TreeMap<>())
+                        .computeIfAbsent(owner, k -> new TreeMap<>())
+                        .put(id, now);
+            }
+        }
+        notifyListeners(names);
+    }
+
+    private void notifyListeners(Set<String> names) {
+        for (String name : names) for (Consumer<? super String> listener : listeners) listener.accept(name);
+    }
+}

@@ -1,0 +1,267 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.CloseReason;
+import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.core.Input;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/** One non-blocking TCP connection, with its send buffer and half-close state. */
+final class Connection implements LoopHandler {
+    private static final int READ_BATCH = 4;
+    // Closing a socket with unread data sends a TCP reset, which can make the peer lose our last bytes. So after a
+    // close we keep reading and discarding for this long (lingering close).
+    private static final long LINGER_NANOS = 1_000_000_000;
+
+    private final TcpSockets transport;
+    private final EventLoop loop;
+    private final long id;
+    private final SocketChannel channel;
+    private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
+    private final ArrayDeque<ByteBuffer> sendBuffer = new ArrayDeque<>();
+    private @Nullable SelectionKey key;
+    private long bufferedBytes;
+    private long lastActivityNanos;
+    private boolean connecting;
+    private boolean halfCloseRequested; // the machine requested a half-close
+    private boolean outputShutDown; // output is shut down
+    private boolean peerEnded;
+    private boolean closing; // the machine requested a close
+    private boolean detached; // the machine gets no more inputs for this connection
+    private boolean drainedReported;
+
+    Connection(TcpSockets transport, long id, SocketChannel channel, boolean connecting) {
+        this.transport = transport;
+        this.loop = transport.runner().loop();
+        this.id = id;
+        this.channel = channel;
+        this.connecting = connecting;
+        this.lastActivityNanos = loop.nowNanos();
+    }
+
+    void register() throws IOException {
+        key = loop.register(channel, connecting ? SelectionKey.OP_CONNECT : SelectionKey.OP_READ, this);
+        if (!connecting) scheduleIdleTimeout();
+    }
+
+    void connectWithin(long timeoutNanos) {
+        loop.deadlines().set(alarm, loop.nowNanos() + timeoutNanos);
+    }
+
+    @Override
+    public void onReady(int operations) {
+        if ((operations & SelectionKey.OP_CONNECT) != 0) finishConnect();
+        if ((operations & SelectionKey.OP_WRITE) != 0 && channel.isOpen()) flush();
+        if ((operations & SelectionKey.OP_READ) != 0 && channel.isOpen()) read();
+    }
+
+    @Override
+    public void onDeadline(long nowNanos) {
+        long idleNanos = transport.runner().settings().streamIdleNanos;
+        if (detached) {
+            discard();
+        } else if (connecting || nowNanos - lastActivityNanos >= idleNanos) {
+            fail(CloseReason.TIMED_OUT);
+        } else {
+            loop.deadlines().set(alarm, lastActivityNanos + idleNanos);
+        }
+    }
+
+    void write(ByteBuffer bytes) {
+        if (closing || halfCloseRequested) throw new IllegalStateException("stream " + id + ": write after close");
+        int sizeBytes = bytes.remaining();
+        if (!connecting && sendBuffer.isEmpty() && !send(bytes)) return;
+        if (bytes.hasRemaining()) {
+            ByteBuffer copy = ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
+            sendBuffer.add(copy);
+            bufferedBytes += copy.remaining();
+            if (bufferedBytes > transport.runner().settings().maxBufferedBytes) fail(CloseReason.OVERLOADED);
+            else updateInterestOps();
+        } else if (sizeBytes > 0) {
+            reportDrained();
+        }
+    }
+
+    void end() {
+        halfCloseRequested = true;
+        if (!connecting && sendBuffer.isEmpty()) shutOutput();
+    }
+
+    void close() {
+        if (closing) return;
+        closing = true;
+        if (connecting || sendBuffer.isEmpty()) finishClose();
+        else updateInterestOps();
+    }
+
+    private void finishConnect() {
+        try {
+            if (!channel.finishConnect()) return;
+        } catch (IOException e) {
+            fail(TcpSockets.reason(e));
+            return;
+        }
+        connecting = false;
+        lastActivityNanos = loop.nowNanos();
+        scheduleIdleTimeout();
+        transport.runner().deliver(new Input.StreamConnected(id));
+        if (channel.isOpen()) flush();
+    }
+
+    /** Writes the buffered bytes, then performs a requested half-close or close. */
+    private void flush() {
+        boolean hadData = !sendBuffer.isEmpty();
+        for (ByteBuffer first; (first = sendBuffer.peek()) != null; ) {
+            int before = first.remaining();
+            if (!send(first)) return;
+            bufferedBytes -= before - first.remaining();
+            if (first.hasRemaining()) {
+                updateInterestOps();
+                return;
+            }
+            sendBuffer.remove();
+        }
+        updateInterestOps();
+        if (closing) finishClose();
+        else if (halfCloseRequested) shutOutput();
+        else if (hadData) reportDrained();
+    }
+
+    /** Writes as much as the socket accepts. Returns false if the connection failed. */
+    private boolean send(ByteBuffer bytes) {
+        try {
+            int sent = channel.write(bytes);
+            if (sent > 0) {
+                lastActivityNanos = loop.nowNanos();
+                transport.runner().counters().add(Counter.TCP_BYTES_OUT, sent);
+            }
+            return true;
+        } catch (IOException e) {
+            fail(CloseReason.RESET);
+            return false;
+        }
+    }
+
+    private void read() {
+        ByteBuffer received = loop.received();
+        for (int i = 0; i < READ_BATCH; i++) {
+            int count;
+            try {
+                count = channel.read(received.clear());
+            } catch (IOException e) {
+                if (detached) discard();
+                else fail(CloseReason.RESET);
+                return;
+            }
+            if (count < 0) {
+                onPeerEnded();
+                return;
+            }
+            if (count == 0) return;
+            if (closing) continue; // discarded
+            lastActivityNanos = loop.nowNanos();
+            transport.runner().counters().add(Counter.TCP_BYTES_IN, count);
+            transport.runner().deliver(new Input.StreamBytes(id, received.flip()));
+            if (!channel.isOpen() || count < received.capacity()) return;
+        }
+        // The selector is level-triggered, so the next pass reads the rest.
+    }
+
+    private void onPeerEnded() {
+        peerEnded = true;
+        if (detached) {
+            discard();
+        } else if (outputShutDown) {
+            discard();
+            reportClosed(CloseReason.REMOTE);
+        } else {
+            updateInterestOps();
+            if (!closing) transport.runner().deliver(new Input.StreamEnded(id));
+        }
+    }
+
+    private void shutOutput() {
+        if (outputShutDown) return;
+        outputShutDown = true;
+        try {
+            channel.shutdownOutput();
+        } catch (IOException e) {
+            fail(CloseReason.RESET);
+            return;
+        }
+        if (peerEnded && !detached) {
+            discard();
+            reportClosed(CloseReason.REMOTE);
+        }
+    }
+
+    /**
+     * Completes a close once the send buffer is empty: notifies the machine, and lingers if the peer is still sending.
+     */
+    private void finishClose() {
+        detached = true;
+        transport.runner().deliverLater(new Input.StreamClosed(id, CloseReason.LOCAL));
+        if (connecting || peerEnded) {
+            discard();
+            return;
+        }
+        try {
+            if (!outputShutDown) channel.shutdownOutput();
+        } catch (IOException e) {
+            discard();
+            return;
+        }
+        updateInterestOps();
+        loop.deadlines().set(alarm, loop.nowNanos() + LINGER_NANOS);
+    }
+
+    private void fail(CloseReason reason) {
+        transport.runner().counters().add(Counter.TCP_CONNECTIONS_FAILED, 1);
+        discard();
+        reportClosed(reason);
+    }
+
+    private void reportClosed(CloseReason reason) {
+        if (detached) return;
+        detached = true;
+        transport.runner().deliverLater(new Input.StreamClosed(id, closing ? CloseReason.LOCAL : reason));
+    }
+
+    private void discard() {
+        loop.deadlines().remove(alarm);
+        sendBuffer.clear();
+        TcpSockets.closeQuietly(channel);
+        transport.remove(id);
+    }
+
+    /** Closes the socket without notifying the machine, which has stopped. */
+    void abandon() {
+        detached = true;
+        discard();
+    }
+
+    private void reportDrained() {
+        if (drainedReported) return;
+        drainedReported = true;
+        loop.defer(() -> {
+            drainedReported = false;
+            // If more was written meanwhile, a later call reports it.
+            if (!detached && !closing && !halfCloseRequested && sendBuffer.isEmpty())
+                transport.runner().deliver(new Input.StreamDrained(id));
+        });
+    }
+
+    private void scheduleIdleTimeout() {
+        loop.deadlines().set(alarm, lastActivityNanos + transport.runner().settings().streamIdleNanos);
+    }
+
+    private void updateInterestOps() {
+        if (key == null || !key.isValid() || connecting) return;
+        int operations = (peerEnded ? 0 : SelectionKey.OP_READ) | (sendBuffer.isEmpty() ? 0 : SelectionKey.OP_WRITE);
+        key.interestOps(operations);
+    }
+}

@@ -1,0 +1,91 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Event;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resource limits for one machine on an event loop. The defaults suit clusters of up to 10,000 members, where a full
+ * sync is about 1 MiB and a join emits 10,000 events at once. Mutable: use one instance per machine.
+ */
+public final class DriverSettings {
+    final String name;
+    int maxInboundStreams = 64;
+    int maxOutboundStreams = 64;
+    int maxBufferedBytes = 8 << 20;
+    long streamIdleNanos = 30_000_000_000L;
+    int maxQueuedCommands = 16_384;
+    int maxQueuedEvents = 16_384;
+    DatagramFilter filter = DatagramFilter.NONE;
+    boolean holdEvents;
+
+    @Nullable
+    Executor listeners;
+
+    private DriverSettings(String name) {
+        this.name = name;
+    }
+
+    /**
+     * Returns the default settings.
+     *
+     * @param name used in thread names and logs
+     */
+    public static DriverSettings named(String name) {
+        return new DriverSettings(name);
+    }
+
+    /** Returns the machine's name. */
+    public String name() {
+        return name;
+    }
+
+    /** Limits open TCP connections. Excess inbound connections are reset; excess outbound ones fail as overloaded. */
+    public DriverSettings maxStreams(int inbound, int outbound) {
+        if (inbound < 0 || outbound < 0) throw new IllegalArgumentException("maxStreams must not be negative");
+        maxInboundStreams = inbound;
+        maxOutboundStreams = outbound;
+        return this;
+    }
+
+    /** Limits the send buffer of one connection. A connection whose peer reads too slowly is closed as overloaded. */
+    public DriverSettings maxBufferedBytes(int bytes) {
+        maxBufferedBytes = positive(bytes);
+        return this;
+    }
+
+    /** Sets the idle timeout of a connection. */
+    public DriverSettings streamIdle(Duration idle) {
+        if (idle.isNegative() || idle.isZero()) throw new IllegalArgumentException("streamIdle must be positive");
+        streamIdleNanos = idle.toNanos();
+        return this;
+    }
+
+    /**
+     * Sets the capacities of the command queue and the {@link Event} queue. Excess commands are rejected, and excess
+     * events dropped.
+     */
+    public DriverSettings maxQueued(int commands, int events) {
+        maxQueuedCommands = positive(commands);
+        maxQueuedEvents = positive(events);
+        return this;
+    }
+
+    /** Sets the UDP packet filter. */
+    public DriverSettings filter(DatagramFilter filter) {
+        this.filter = filter;
+        return this;
+    }
+
+    /** Sets the executor for the listener; null for virtual threads. */
+    public DriverSettings listeners(@Nullable Executor listeners) {
+        this.listeners = listeners;
+        return this;
+    }
+
+    private static int positive(int limit) {
+        if (limit <= 0) throw new IllegalArgumentException("limit must be positive: " + limit);
+        return limit;
+    }
+}

@@ -1,0 +1,34 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Address;
+import java.io.IOException;
+import java.util.function.Supplier;
+
+/** Where nodes run: on real sockets by default, or in a simulation. */
+@FunctionalInterface
+public interface Environment {
+    /**
+     * Reserves an address for one machine.
+     *
+     * @param name of the machine
+     * @param address the requested address
+     * @throws IOException if the address cannot be bound
+     */
+    Binding bind(String name, Address address) throws IOException;
+
+    /** Runs a task; nodes that it starts on this thread run in this environment. */
+    default <T> T start(Supplier<T> task) {
+        Environment before = SocketEnvironment.CURRENT.get();
+        SocketEnvironment.CURRENT.set(this);
+        try {
+            return task.get();
+        } finally {
+            SocketEnvironment.CURRENT.set(before);
+        }
+    }
+
+    /** Returns the environment for nodes started on the current thread. */
+    static Environment current() {
+        return SocketEnvironment.CURRENT.get();
+    }
+}

@@ -1,0 +1,384 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * A single-threaded NIO event loop that runs any number of machines. Application code never runs on it: other threads
+ * submit tasks, and results and events are handed to other threads.
+ *
+ * <p>Each pass selects, handles ready sockets and submitted tasks, and fires timers last, so that a machine sees an ack
+ * that is already in a socket buffer before the timeout that it cancels. The loop also detects its own pauses (GC, CPU
+ * starvation) and reports them to the machines.
+ */
+public final class EventLoop implements AutoCloseable {
+    /** The default minimum length of a pause that is reported to machines. */
+    public static final Duration DEFAULT_PAUSE = Duration.ofMillis(100);
+
+    private static final long READ_BUDGET_NANOS = 20_000_000; // per pass, so that timers are not starved
+    private static final long TICK_BUDGET_NANOS = 10_000_000; // per pass, so that sockets are not starved
+    private static final int MAX_PASSES_WITHOUT_TICKS = 8; // while sockets have unread data
+
+    private final String name;
+    private final long pauseNanos;
+    private final Selector selector;
+    private final Thread thread;
+    private final ByteBuffer received = ByteBuffer.allocate(Effects.BUFFER_BYTES);
+    private final Effects effects = new Effects();
+    private final NetAddresses addresses = new NetAddresses();
+    private final DeadlineHeap<LoopHandler> deadlines = new DeadlineHeap<>();
+    private final Set<SocketDriver> drivers = new LinkedHashSet<>();
+    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
+    private final ArrayDeque<SelectionKey> ready = new ArrayDeque<>();
+    private final List<SocketDriver> closing = new ArrayList<>();
+    private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
+    private final ConcurrentHashMap<Class<?>, Object> shared = new ConcurrentHashMap<>();
+    private final AtomicBoolean asleep = new AtomicBoolean();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final ExecutorService virtualThreads = Executors.newVirtualThreadPerTaskExecutor();
+    private final DnsResolver resolver;
+    private volatile boolean open = true;
+    private boolean socketsHaveMore;
+    private int passesWithoutTicks;
+    private long wakeNanos;
+    private long enteredNanos;
+    private long passStartNanos;
+    private boolean woken;
+    private long wokenNanos;
+    private long totalPauseNanos;
+
+    /** The attachment of a selection key: its handler, and whether it is in the ready queue. */
+    private static final class Attachment {
+        final LoopHandler target;
+        boolean queued;
+
+        Attachment(LoopHandler target) {
+            this.target = target;
+        }
+    }
+
+    private EventLoop(String name, Duration pause) throws IOException {
+        this.name = name;
+        this.pauseNanos = pause.toNanos();
+        this.selector = Selector.open();
+        this.thread = Thread.ofPlatform().name(name).daemon(true).unstarted(this::run);
+        this.resolver = new DnsResolver(name);
+        
+    }
+
+    /** Starts an event loop that reports pauses longer than {@link #DEFAULT_PAUSE}. */
+    public static EventLoop start(String name) throws IOException {
+        return start(name, DEFAULT_PAUSE);
+    }
+
+    /**
+     * Starts an event loop on a new daemon thread.
+     *
+     * @param name of the thread
+     * @param pause the minimum scheduling delay that is reported to machines as a pause, {@code > 0}
+     * @throws IOException if no selector can be opened
+     */
+    public static EventLoop start(String name, Duration pause) throws IOException {
+        if (pause.isNegative() || pause.isZero()) throw new IllegalArgumentException("pause must be positive");
+        EventLoop loop = new EventLoop(name, pause);
+        loop.thread.start();
+        return loop;
+    }
+
+    /** Runs a machine without a {@link MachineObserver}; see {@link #start(Machine, Sockets, DriverSettings, Consumer, MachineObserver)}. */
+    public SocketDriver start(Machine machine, Sockets sockets, DriverSettings settings, Consumer<? super Event> listener) {
+        return start(machine, sockets, settings, listener, MachineObserver.NONE);
+    }
+
+    /**
+     * Starts a machine on {@code sockets}, which the returned driver then owns. The machine's time zero is now.
+     *
+     * @param listener receives every event, in order, one at a time and never on the event loop; may block and may call
+     *     the driver
+     * @param observer observes the machine on the event loop
+     * @throws RejectedExecutionException if the event loop is closed
+     */
+    public SocketDriver start(
+            Machine machine, Sockets sockets, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+        CounterArray counters = new CounterArray();
+        Executor executor = settings.listeners == null ? virtualThreads : settings.listeners;
+        EventDispatcher mailbox = new EventDispatcher(this, settings, listener, executor, counters);
+        ChangeNotifier signal = new ChangeNotifier();
+        MachineRunner runner = new MachineRunner(this, machine, sockets, settings, counters, mailbox, observer, signal);
+        SocketDriver driver = new SocketDriver(this, runner, settings, counters, sockets.address(), signal);
+        if (!submit(() -> add(driver))) throw new RejectedExecutionException(name + " is closed");
+        return driver;
+    }
+
+    /**
+     * Returns the instance of {@code type} shared by all machines on this event loop.
+     *
+     * @param factory creates it on first use; use the instance only on the event loop
+     */
+    public <T> T shared(Class<T> type, Supplier<? extends T> factory) {
+        return type.cast(shared.computeIfAbsent(type, key -> factory.get()));
+    }
+
+    private void add(SocketDriver driver) {
+        drivers.add(driver);
+        if (!open) {
+            drop(driver);
+            return;
+        }
+        try {
+            driver.runner().start();
+        } catch (IOException e) {
+            RuntimeLog.LOG.error("{}: failed to start {}", name, driver.name(), e);
+            drop(driver);
+        }
+    }
+
+    /** Stops all machines and terminates the thread. */
+    @Override
+    public void close() {
+        open = false;
+        selector.wakeup();
+        if (!isLoopThread()) ended.join();
+    }
+
+    boolean isOpen() {
+        return open;
+    }
+
+    
+    boolean isLoopThread() {
+        return Thread.currentThread() == thread;
+    }
+
+
+
+
+    /** Queues a task for the event loop. Returns false if it is closed. Thread-safe. */
+    boolean submit(Runnable task) {
+        if (!open) return false;
+        inbox.add(task);
+        // The loop may have terminated since the first check, and would never run the task.
+        if (!open && inbox.remove(task)) return false;
+        if (asleep.compareAndSet(true, false)) selector.wakeup(); return true;
+    }
+
+    
+
+    void remove(SocketDriver driver) {
+        submit(() -> drop(driver)); // a terminating loop stops all machines itself
+    }
+
+    private void drop(SocketDriver driver) {
+        if (!drivers.remove(driver)) return;
+        driver.runner().close();
+        closing.add(driver); // the port is free only after the selector has dropped the cancelled keys
+    }
+
+    void defer(Runnable task) {
+        deferred.add(task);
+    }
+
+    /** Runs a task on a virtual thread. Used to complete futures, whose dependent stages are application code. */
+    void offload(Runnable task) {
+        virtualThreads.execute(task);
+    }
+
+
+    void resolve(MachineRunner runner, String driver, int port) {
+        resolver.resolve(
+                runner.settings().name,
+                driver,
+                port,
+                found -> submit(() -> runner.deliver(new Input.Resolved(driver, port, found))));
+    }
+
+
+    SelectionKey register(SelectableChannel channel, int operations, LoopHandler target) throws IOException {
+        
+        return channel.register(selector, operations, new Attachment(target));
+    }
+
+
+    /** Notes that a socket still has unread data after its batch. */
+    void noteUnreadData() {
+        socketsHaveMore = true;
+    }
+
+    DeadlineHeap<LoopHandler> deadlines() {
+        return deadlines;
+    }
+
+    Effects effects() {
+        return effects;
+    }
+
+    ByteBuffer received() {
+        return received;
+    }
+
+    NetAddresses addresses() {
+        return addresses;
+    }
+
+    long pauseNanos() {
+        return pauseNanos;
+    }
+
+    /** Returns the total pause time since the start. */
+    long totalPauseNanos() {
+        return totalPauseNanos;
+    }
+
+    long nowNanos() {
+        return System.nanoTime();
+    }
+
+    long epochMillis() {
+        return System.currentTimeMillis();
+    }
+
+private void run() {
+passStartNanos = nowNanos();
+try { while (open) pass(); } catch (IOException | RuntimeException | Error e) {
+RuntimeLog.LOG.error("{}: event loop crashed, stopping its {} nodes", name, drivers.size(), e); }
+open = false;
+try { shutDown(); } finally { ended.complete(null); }
+}
+
+
+    private void pass() throws IOException {
+        select();
+        read();
+        for (int i = deferred.size(); i > 0; i--) deferred.remove().run();
+        runTasks(nowNanos() + READ_BUDGET_NANOS);
+        // After a long pass, read the sockets again first: they may hold acks that cancel timeouts which are now due.
+        boolean isLate = nowNanos() - wokenNanos > pauseNanos;
+        if ((socketsHaveMore || isLate) && ++passesWithoutTicks < MAX_PASSES_WITHOUT_TICKS) return;
+        passesWithoutTicks = 0;
+        tick();
+    }
+
+private void select() throws IOException {
+woken = false; socketsHaveMore = false;
+wakeNanos = deadlines.nextDeadlineNanos();
+enteredNanos = nowNanos();
+asleep.set(true); // before the inbox is checked, so that a concurrent submit wakes the selector
+long waitMillis = waitMillis();
+if (waitMillis == 0) selector.selectNow(this::onReady);
+else if (waitMillis < 0) selector.select(this::onReady);
+else selector.select(this::onReady, waitMillis);
+if (!woken) onWoken();
+detectPauses(); reportClosed();
+}
+
+
+    private void reportClosed() {
+        for (SocketDriver driver : closing) offload(driver::onClosed);
+        closing.clear();
+    }
+
+    /** Returns the select timeout: zero for a non-blocking select, negative for none. */
+    private long waitMillis() {
+        if (!ready.isEmpty() || !deferred.isEmpty() || !closing.isEmpty() || !inbox.isEmpty() )
+            return 0;
+        if (wakeNanos == Long.MAX_VALUE) return -1;
+        long nanos = wakeNanos - enteredNanos;
+        return nanos <= 0 ? 0 : (nanos + 999_999) / 1_000_000; // rounded up, or the loop would spin before a deadline
+    }
+
+    private void onWoken() {
+        woken = true;
+        wokenNanos = nowNanos();
+        asleep.set(false); // no wakeups are needed from here on
+    }
+
+    // Only queues the key: reading from a thousand sockets here would delay timers too long.
+    private void onReady(SelectionKey key) {
+        if (!woken) onWoken();
+        Attachment attachment = (Attachment) key.attachment();
+        if (attachment.queued) return;
+        attachment.queued = true;
+        ready.add(key);
+    }
+
+    /** Handles ready sockets in FIFO order until the time budget is used up. */
+    private void read() {
+        long until = nowNanos() + READ_BUDGET_NANOS;
+        for (SelectionKey key; (key = ready.poll()) != null; ) {
+            Attachment attachment = (Attachment) key.attachment();
+            attachment.queued = false;
+            if (key.isValid()) attachment.target.onReady(key.readyOps());
+            runTasks(until); // so that a command does not wait for all other sockets
+            if (nowNanos() >= until) break;
+        }
+        if (!ready.isEmpty()) socketsHaveMore = true;
+    }
+
+    /** Runs submitted tasks until the deadline. */
+    private void runTasks(long untilNanos) {
+        for (Runnable task; !inbox.isEmpty() && nowNanos() < untilNanos && (task = inbox.poll()) != null; ) task.run();
+    }
+
+    /**
+     * Accumulates pause time: an overly long pass, and a wakeup after its deadline. Each machine is told when it next
+     * runs, since waking a thousand at once would cause another pause.
+     */
+    private void detectPauses() {
+        long paused = 0;
+        if (enteredNanos - passStartNanos > pauseNanos) paused += enteredNanos - passStartNanos;
+        if (wakeNanos != Long.MAX_VALUE) {
+            long late = wokenNanos - Math.max(wakeNanos, enteredNanos);
+            if (late > pauseNanos) paused += late;
+        }
+        passStartNanos = wokenNanos;
+        totalPauseNanos += paused;
+    }
+
+    private void tick() {
+        long now = nowNanos();
+        long until = now + TICK_BUDGET_NANOS;
+        for (LoopHandler due; now < until && (due = deadlines.peekDue(now)) != null; now = nowNanos()) due.onDeadline(now);
+    }
+
+    private void shutDown() {
+        for (SocketDriver driver : List.copyOf(drivers)) drop(driver);
+        try {
+            if (selector.isOpen()) selector.selectNow();
+            selector.close();
+        } catch (IOException | ClosedSelectorException e) {
+            RuntimeLog.LOG.warn("{}: failed to close the selector", name, e);
+        }
+        // Run the remaining tasks, so that their futures fail instead of hanging.
+        for (Runnable task; (task = inbox.poll()) != null; ) task.run();
+        for (SocketDriver driver : closing) driver.onClosed(); // synchronously, so that all drivers are closed when close() returns
+        
+        resolver.close();
+        virtualThreads.shutdown();
+    }
+}

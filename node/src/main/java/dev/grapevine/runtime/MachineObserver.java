@@ -1,0 +1,23 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Event;
+
+/** Observes a running machine on its event loop. Implementations must not block or call the driver. */
+public interface MachineObserver {
+    /** Accepts every event and reports no changes. */
+    MachineObserver NONE = new MachineObserver() {};
+
+    /** Returns whether the event should be queued for the listener. */
+    default boolean wants(Event event) {
+        return true;
+    }
+
+    /**
+     * Called after an input and its effects; the machine may be read here.
+     *
+     * @return whether something changed that the application may be waiting for
+     */
+    default boolean afterInput() {
+        return false;
+    }
+}

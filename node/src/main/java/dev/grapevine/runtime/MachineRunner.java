@@ -1,0 +1,278 @@
+package dev.grapevine.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Command;
+import dev.grapevine.core.DeadlineHeap;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Input;
+import dev.grapevine.core.Machine;
+import dev.grapevine.core.RejectedException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one machine on an event loop: feeds it inputs, performs its effects and schedules its ticks. Used only on the
+ * event loop.
+ */
+final class MachineRunner implements LoopHandler {
+    private static final long SECOND_NANOS = 1_000_000_000;
+    private static final long ERROR_BACKOFF_NANOS = 100_000_000;
+
+    private final EventLoop loop;
+    private final Machine machine;
+    private final DriverSettings settings;
+    private final CounterArray counters;
+    private final EventDispatcher dispatcher;
+    private final MachineObserver observer;
+    private final ChangeNotifier signal;
+    private final TcpSockets tcp;
+    private final UdpSocket udp;
+    private final DatagramChannel channel;
+    private final DeadlineHeap.Alarm<LoopHandler> alarm = new DeadlineHeap.Alarm<>(this);
+    private final Map<Long, CompletableFuture<Object>> pendingCommands = new HashMap<>();
+    private final long startNanos;
+    private long wallNanos; // when the wall clock was last reported
+    private long wallMillis; // the value reported then
+    private long reportedNanos; // pauses are reported up to this time
+    private long reportedPauseNanos; // the event loop's total pause time already reported
+    private long backoffUntilNanos = Long.MIN_VALUE; // backoff after an exception: no tick before this time
+    private volatile long dueNanos = Long.MAX_VALUE;
+    private long lastCommandId;
+    private boolean open = true;
+
+    MachineRunner(
+            EventLoop loop,
+            Machine machine,
+            Sockets sockets,
+            DriverSettings settings,
+            CounterArray counters,
+            EventDispatcher dispatcher,
+            MachineObserver observer,
+            ChangeNotifier signal) {
+        this.loop = loop;
+        this.machine = machine;
+        this.settings = settings;
+        this.counters = counters;
+        this.dispatcher = dispatcher;
+        this.observer = observer;
+        this.signal = signal;
+        this.channel = sockets.datagrams();
+        this.udp = new UdpSocket(this, channel, settings.filter);
+        this.tcp = new TcpSockets(this, sockets.listener());
+        this.startNanos = loop.nowNanos();
+        this.reportedNanos = startNanos;
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    DriverSettings settings() {
+        return settings;
+    }
+
+    CounterArray counters() {
+        return counters;
+    }
+
+    EventDispatcher dispatcher() {
+        return dispatcher;
+    }
+
+    long startNanos() {
+        return startNanos;
+    }
+
+    /** Returns the machine's next deadline. Thread-safe. */
+    long dueNanos() {
+        return dueNanos;
+    }
+
+    void start() throws IOException {
+        reportedPauseNanos = loop.totalPauseNanos();
+        loop.register(channel, SelectionKey.OP_READ, udp);
+        tcp.start();
+        schedule();
+    }
+
+    @Override
+    public void onReady(int operations) {
+        throw new IllegalStateException("a machine has no channel");
+    }
+
+    @Override
+    public void onDeadline(long nowNanos) {
+        reportLoopPauses(nowNanos);
+        long late = nowNanos - Math.max(alarm.atNanos(), reportedNanos);
+        if (late > loop.pauseNanos()) reportPause(late, nowNanos);
+        deliver(new Input.Tick());
+    }
+
+    /** Reports a pause of {@code nanos} that ended at {@code nowNanos}. */
+    private void reportPause(long nanos, long nowNanos) {
+        reportedNanos = nowNanos;
+        counters.add(Counter.PAUSES, 1);
+        counters.add(Counter.PAUSED_NANOS, nanos);
+        if (wallMillis == 0) readWallClock(nowNanos); // on a busy host, even the first tick can be late
+        handle(new Input.Paused(nanos), nowNanos);
+    }
+
+    private void reportLoopPauses(long nowNanos) {
+        long pause = loop.totalPauseNanos() - reportedPauseNanos;
+        if (pause == 0) return;
+        reportedPauseNanos += pause;
+        reportPause(pause, nowNanos);
+    }
+
+    void deliver(Input input) {
+        if (!open) return;
+        long now = loop.nowNanos();
+        reportLoopPauses(now);
+        readWallClock(now);
+        handle(input, now);
+        schedule();
+    }
+
+    /** Reports the wall clock to the machine every second, and after a jump. */
+    private void readWallClock(long now) {
+        long epochMillis = loop.epochMillis();
+        long jumpedMillis = epochMillis - wallMillis - (now - wallNanos) / 1_000_000;
+        if (now - wallNanos >= SECOND_NANOS || Math.abs(jumpedMillis) >= 1_000) {
+            wallNanos = now;
+            wallMillis = epochMillis;
+            handle(new Input.WallClock(epochMillis), now);
+        }
+    }
+
+    /** Defers an input until the current effects are performed. */
+    void deliverLater(Input input) {
+        loop.defer(() -> deliver(input));
+    }
+
+    /** Publishes an event that does not come from the machine. */
+    void publish(Event event) {
+        if (observer.wants(event)) dispatcher.put(event);
+    }
+
+    void command(Command command, @Nullable CompletableFuture<Object> future) {
+        if (!open) {
+            complete(future, new RejectedExecutionException(settings.name + " is closed"));
+            return;
+        }
+        long id = ++lastCommandId;
+        if (future != null) pendingCommands.put(id, future);
+        
+        deliver(new Input.CommandReceived(id, command));
+        
+    }
+
+/** Completes a command's future off the event loop; {@code result} is an exception if the command failed. */
+private void complete(@Nullable CompletableFuture<Object> future, Object result) {
+if (future == null) return;
+loop.offload(() -> { if (result instanceof Throwable error) future.completeExceptionally(error); else future.complete(result); });
+}
+
+    private void handle(Input input, long now) {
+        Effects effects = loop.effects();
+        counters.add(Counter.INPUTS, 1);
+        try {
+            machine.handle(input, now - startNanos, effects);
+            List<Effect> list = effects.list();
+            for (int i = 0; i < list.size() && open; i++) {
+                try {
+                    perform(list.get(i));
+                } catch (Throwable e) {
+                    onError(input, e); // the other effects must still be performed
+                }
+            }
+        } catch (Throwable e) {
+            onError(input, e);
+        } finally {
+            effects.clear();
+        }
+        if (observer.afterInput()) signal.change();
+    }
+
+    private void onError(Input input, Throwable e) {
+        if (e instanceof IllegalArgumentException
+                && input instanceof Input.CommandReceived(long id, Command command)) {
+            CompletableFuture<Object> future = pendingCommands.remove(id);
+            if (future != null) {
+                complete(future, e);
+                return;
+            }
+        }
+        counters.add(Counter.INTERNAL_ERRORS, 1);
+        RuntimeLog.LOG.error("{}: internal error while handling {}", settings.name, input, e);
+        dispatcher.put(new RuntimeEvent.MachineError(e));
+        if (input instanceof Input.CommandReceived(long id, Command command)) complete(pendingCommands.remove(id), e);
+        // Back off: the deadline may still be due, and the event loop would spin.
+        backoffUntilNanos = loop.nowNanos() + ERROR_BACKOFF_NANOS;
+        reportedNanos = Math.max(reportedNanos, backoffUntilNanos);
+    }
+
+    private void schedule() {
+        if (!open) return;
+        long next = machine.nextDeadlineNanos();
+        long at = next >= Long.MAX_VALUE - startNanos ? Long.MAX_VALUE : startNanos + next;
+        if (dueNanos != at) dueNanos = at;
+        loop.deadlines().set(alarm, at == Long.MAX_VALUE ? at : Math.max(at, backoffUntilNanos));
+    }
+
+    private void perform(Effect effect) {
+        switch (effect) {
+            case Effect.SendDatagram(Address to, ByteBuffer packet) -> udp.send(to, packet);
+            case Effect.OpenStream(long stream, Address to, long timeoutNanos) ->
+                tcp.open(stream, to, timeoutNanos);
+            // A missing connection has just failed; the machine gets that as its next input.
+            case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
+                Connection connection = tcp.find(stream);
+                if (connection != null) connection.write(bytes);
+            }
+            case Effect.EndStream(long stream) -> {
+                Connection connection = tcp.find(stream);
+                if (connection != null) connection.end();
+            }
+            case Effect.CloseStream(long stream) -> {
+                Connection connection = tcp.find(stream);
+                if (connection != null) connection.close();
+            }
+            case Effect.Publish(Event event) -> {
+                if (observer.wants(event)) dispatcher.put(event);
+            }
+            case Effect.Complete(long id, Object result) -> complete(pendingCommands.remove(id), result);
+            case Effect.Reject(long id, String reason) -> complete(pendingCommands.remove(id), new RejectedException(reason));
+            case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
+        }
+    }
+
+    /** Closes the sockets without notifying peers, and fails all pending commands. */
+    void close() {
+        if (!open) return;
+        open = false;
+        loop.deadlines().remove(alarm);
+        try {
+            udp.close();
+        } catch (IOException e) {
+            RuntimeLog.LOG.warn("{}: failed to close the UDP socket", settings.name, e);
+        }
+        try {
+            tcp.close();
+        } catch (IOException e) {
+            RuntimeLog.LOG.warn("{}: failed to close the TCP listener", settings.name, e);
+        }
+        for (CompletableFuture<Object> future : pendingCommands.values())
+            complete(future, new RejectedExecutionException(settings.name + " closed"));
+        pendingCommands.clear();
+    }
+}

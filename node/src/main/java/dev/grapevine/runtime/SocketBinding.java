@@ -1,0 +1,95 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Machine;
+import dev.grapevine.stack.NodeSettings;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Bound sockets and the event loop that will serve them. */
+public final class SocketBinding implements Binding, AutoCloseable {
+    private final SecureRandom random = new SecureRandom();
+    private final SocketEnvironment environment;
+    private final Sockets sockets;
+    private final EventLoop loop;
+
+    private boolean released;
+
+    private SocketBinding(SocketEnvironment environment, Sockets sockets, EventLoop loop) {
+        this.environment = environment;
+        this.sockets = sockets;
+        this.loop = loop;
+    }
+
+    /**
+     * Binds UDP and TCP to the same port.
+     *
+     * @throws IOException if the address is not local or the port is in use
+     */
+    static SocketBinding bind(SocketEnvironment environment, Address at) throws IOException {
+        Sockets sockets = Sockets.bind(at);
+        try {
+            EventLoop configured = environment.loop();
+            return new SocketBinding(environment, sockets, configured == null ? EventLoopPool.DEFAULT.acquire() : configured);
+        } catch (IOException e) {
+            sockets.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public Address address() {
+        return sockets.address();
+    }
+
+    @Override
+    public boolean isSimulated() {
+        return false;
+    }
+
+    @Override
+    public long epochMillis() {
+        return System.currentTimeMillis();
+    }
+
+    @Override
+    public long entropy() {
+        return random.nextLong();
+    }
+
+    @Override
+    public long randomSeed() {
+        Long chosen = environment.randomSeed();
+        return chosen == null ? random.nextLong() : chosen;
+    }
+
+    @Override
+    public NodeSettings adjusted(NodeSettings settings) {
+        return environment.settings().apply(settings);
+    }
+
+    @Override
+    public <T> T shared(Class<T> type, Supplier<? extends T> factory) {
+        return loop.shared(type, factory);
+    }
+
+    @Override
+    public SocketDriver run(Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+        settings.holdEvents = true;
+        SocketDriver driver = loop.start(machine, sockets, settings.filter(environment.filter()), listener, observer);
+        released = true;
+        if (environment.loop() == null) driver.releaseLoopTo(EventLoopPool.DEFAULT);
+        return driver;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (released) return;
+        released = true;
+        if (environment.loop() == null) EventLoopPool.DEFAULT.release(loop);
+        sockets.close();
+    }
+}

@@ -1,0 +1,205 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Command;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Driver} for a machine on real sockets, run by an {@link EventLoop}. Thread-safe. */
+public final class SocketDriver implements Driver {
+    private final EventLoop loop;
+    private final MachineRunner runner;
+    private final DriverSettings settings;
+    private final CounterArray counters;
+    private final Address address;
+    private final ChangeNotifier signal;
+    private final AtomicInteger queuedCommands = new AtomicInteger();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
+
+    SocketDriver(EventLoop loop, MachineRunner runner, DriverSettings settings, CounterArray counters, Address address, ChangeNotifier signal) {
+        this.loop = loop;
+        this.runner = runner;
+        this.settings = settings;
+        this.counters = counters;
+        this.address = address;
+        this.signal = signal;
+    }
+
+    @Override
+    public Address address() {
+        return address;
+    }
+
+    /** Returns the name from the settings. */
+    public String name() {
+        return settings.name;
+    }
+
+    /** Returns the {@link System#nanoTime} of the machine's time zero. */
+    @Override
+    public long startNanos() {
+        return runner.startNanos();
+    }
+
+    @Override
+    public long nowNanos() {
+        return loop.nowNanos();
+    }
+
+    @Override
+    public boolean isOverdue(long nanos) {
+        return runner.dueNanos() < loop.nowNanos() - nanos;
+    }
+
+    @Override
+    public Instant instant(long machineNanos) {
+        return Instant.now().minusNanos(loop.nowNanos() - startNanos() - machineNanos);
+    }
+
+    @Override
+    public <T> T read(Supplier<T> reader) {
+        if (closed.isDone() || loop.isLoopThread()) return reader.get();
+        CompletableFuture<T> result = new CompletableFuture<>();
+        boolean accepted = submit(() -> {
+            try {
+                result.complete(reader.get()); // safe on the event loop: this future has no dependents
+            } catch (Throwable e) {
+                result.completeExceptionally(e);
+            }
+        });
+        if (!accepted && isOpen()) throw rejection();
+        if (!accepted) {
+            closed.join();
+            return reader.get(); // the machine no longer changes
+        }
+        try {
+            return result.join();
+        } catch (CompletionException error) {
+            if (error.getCause() instanceof RuntimeException cause) throw cause;
+            throw error;
+        }
+    }
+
+    @Override
+    public boolean await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        return signal.await(condition, timeout);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
+        return external;
+    }
+
+    @Override
+    public long count(Counter counter) {
+        return counters.get(counter);
+    }
+
+    @Override
+    public CompletableFuture<Object> command(Command command) {
+        CompletableFuture<Object> result = new CompletableFuture<>(); if (!submit(() -> runner.command(command, result))) result.completeExceptionally(rejection()); return result;
+    }
+
+
+    private RejectedExecutionException rejection() {
+        return new RejectedExecutionException(settings.name
+                + (isOpen()
+                        ? ": command queue is full (" + settings.maxQueuedCommands + " pending)"
+                        : " is closed"));
+    }
+
+    @Override
+    public boolean post(Command command) {
+        return submit(() -> runner.command(command, null));
+    }
+
+    private boolean isOpen() {
+        return !closed.isDone() && loop.isOpen();
+    }
+
+    private boolean submit(Runnable task) {
+        if (!isOpen()) return false;
+        if (queuedCommands.incrementAndGet() > settings.maxQueuedCommands) {
+            queuedCommands.decrementAndGet();
+            counters.addFromAnyThread(Counter.COMMANDS_REJECTED, 1);
+            return false;
+        }
+        return loop.submit(() -> {
+            queuedCommands.decrementAndGet();
+            task.run();
+        });
+    }
+
+    @Override
+    public void reportDiskError(@Nullable IOException error) {
+        if (error != null) counters.addFromAnyThread(Counter.DISK_FAILURES, 1);
+        loop.submit(() -> runner.publish(RuntimeEvent.disk(error)));
+    }
+
+    @Override
+    public void open() {
+        runner.dispatcher().open();
+    }
+
+    @Override
+    public <T> CompletableFuture<T> promise() {
+        return new CompletableFuture<>();
+    }
+
+    @Override
+    public Executor executor() {
+        return task -> Thread.ofVirtual().name(name() + "-work").start(() -> run(task));
+    }
+
+
+    private void run(Runnable task) {
+        try {
+            task.run();
+        } catch (Throwable e) {
+            RuntimeLog.LOG.error("{}: uncaught exception in a handler", name(), e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> closed() {
+        return closed; // not a copy, since each copy would leak until the driver closes
+    }
+
+    /**
+     * Stops the machine without notifying peers and closes its sockets. Blocks until the ports are released, unless
+     * called on the event loop. Events published earlier are still delivered.
+     */
+    @Override
+    public void close() {
+        loop.remove(this);
+        if (!loop.isLoopThread()) closed.join();
+        EventLoopPool loops = pool.getAndSet(null);
+        if (loops != null) loops.release(loop);
+    }
+
+    /** Makes {@link #close} release the event loop to its pool. */
+    void releaseLoopTo(EventLoopPool loops) {
+        pool.set(loops);
+    }
+
+    MachineRunner runner() {
+        return runner;
+    }
+
+    void onClosed() {
+        signal.end();
+        closed.complete(null);
+    }
+}

@@ -1,0 +1,49 @@
+package dev.grapevine.runtime;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.stack.NodeSettings;
+import java.io.IOException;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The real network, with hooks for tests, demos and benchmarks. Immutable.
+ *
+ * @param loop runs the nodes and is closed by the caller; null for the process-wide pool
+ * @param filter drops UDP packets
+ * @param randomSeed for the nodes' random generators; null for a secure random seed
+ * @param settings overrides a node's settings before it is created
+ */
+public record SocketEnvironment(
+        @Nullable EventLoop loop,
+        DatagramFilter filter,
+        @Nullable Long randomSeed,
+        UnaryOperator<NodeSettings> settings) implements Environment {
+    static final ThreadLocal<Environment> CURRENT =
+            ThreadLocal.withInitial(() -> new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity()));
+
+    /** Returns an environment whose nodes all run on this event loop. */
+    public static SocketEnvironment on(EventLoop loop) {
+        return new SocketEnvironment(loop, DatagramFilter.NONE, null, UnaryOperator.identity());
+    }
+
+    /** Returns a copy with a packet filter. */
+    public SocketEnvironment withFilter(DatagramFilter filter) {
+        return new SocketEnvironment(loop, filter, randomSeed, settings);
+    }
+
+    /** Returns a copy with a fixed random seed. */
+    public SocketEnvironment withRandomSeed(long seed) {
+        return new SocketEnvironment(loop, filter, seed, settings);
+    }
+
+    /** Returns a copy that overrides settings which the builder does not expose. */
+    public SocketEnvironment withSettings(UnaryOperator<NodeSettings> settings) {
+        return new SocketEnvironment(loop, filter, randomSeed, settings);
+    }
+
+    @Override
+    public SocketBinding bind(String name, Address bind) throws IOException {
+        return SocketBinding.bind(this, bind);
+    }
+}

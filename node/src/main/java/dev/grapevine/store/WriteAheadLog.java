@@ -1,0 +1,337 @@
+package dev.grapevine.store;
+
+import dev.grapevine.state.StorageRecord;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A write-ahead log for a map that its owner keeps in memory. {@link #append} does not block: a writer thread batches
+ * changes, coalesces those of one key, and fsyncs after an interval or on {@link #flush} (group commit). To compact the
+ * log it asks the owner for a snapshot ({@link #needsSnapshot}).
+ *
+ * <p>Disk errors are reported ({@link #onError}) and retried every second. Recovery tolerates torn writes and corrupt
+ * sectors. Thread-safe; the directory is locked exclusively.
+ */
+public final class WriteAheadLog implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(WriteAheadLog.class);
+    private static final long COMPACTION_STEP_BYTES = 1 << 18;
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final Key CORRUPTION_MARKER = new Key(new byte[0]); // marks a corrupt log until the owner has repaired it
+
+    private final MapLog log;
+    private final List<CompletableFuture<Void>> pendingFlushes = new ArrayList<>();
+    private final long fsyncIntervalNanos;
+    private final String location;
+    private final boolean isIntact;
+    private final Thread writer =
+            Thread.ofPlatform().daemon().name("grapevine-store").unstarted(this::run);
+    // Guarded by this:
+    private Batch pending = new Batch();
+    private Consumer<? super @Nullable IOException> errorListener = error -> {};
+    private @Nullable IOException failure; // set until the disk recovers
+    private boolean closed;
+    // Used only by the writer thread:
+private long nextFsyncNanos = System.nanoTime(); // a previous process may not have fsynced
+    private boolean isCompacting;
+    private long nextCheckNanos = System.nanoTime(); // when the lock and file are next verified
+    private boolean isUnchecked; // written since the last verification
+
+    private volatile boolean needsSnapshot;
+
+    /** The writer's next batch. */
+    private static final class Batch {
+        final Map<Key, byte @Nullable []> changes = new LinkedHashMap<>();
+        final List<CompletableFuture<Void>> flushes = new ArrayList<>();
+
+        @Nullable
+        Iterator<StorageRecord> snapshot;
+
+        boolean isLast;
+
+        boolean isEmpty() {
+            return changes.isEmpty() && flushes.isEmpty() && snapshot == null;
+        }
+    }
+
+    private WriteAheadLog(MapLog log, long fsyncIntervalNanos, String location, boolean isIntact) {
+        this.log = log;
+        this.fsyncIntervalNanos = fsyncIntervalNanos;
+        this.location = location;
+        this.isIntact = isIntact;
+    }
+
+    /**
+     * Recovers the log in {@code directory} and opens it for appending.
+     *
+     * @param directory created if missing
+     * @param fsyncInterval maximum delay between a change and its fsync, {@code >= 0}
+     * @param recovered receives the recovered map
+     * @throws UncheckedIOException if the directory is unusable or locked, or has an unsupported format version
+     */
+    public static WriteAheadLog open(Path directory, Duration fsyncInterval, Map<Key, byte[]> recovered) {
+        boolean interrupted = Thread.interrupted(); // an interrupt would close the files
+        try {
+            return open(new DirectoryDisk(directory), fsyncInterval, COMPACTION_STEP_BYTES, recovered);
+        } catch (IOException error) {
+            String cause = error instanceof FileSystemException file
+                    ? Objects.requireNonNullElse(file.getFile(), directory) + ": " + DirectoryLock.reason(error)
+                    : String.valueOf(error.getMessage());
+            throw new UncheckedIOException(
+                    cause.contains(directory.toString()) ? cause : directory + " cannot be used: " + cause, error);
+        } finally {
+            if (interrupted) Thread.currentThread().interrupt();
+        }
+    }
+
+    static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<Key, byte[]> recovered) throws IOException {
+        try {
+            MapLog log = new MapLog(disk, stepBytes);
+            Recovery recovery = log.open(recovered);
+            if (recovery.isMissing()) LOG.warn("{}: {} is missing; its contents are lost", disk, MapLog.LOG);
+            if (recovery.corruptBytes() > 0) {
+                recovered.put(CORRUPTION_MARKER, new byte[0]);
+                LOG.warn(
+                        "{}: skipped {} corrupt bytes in {}; the original file is preserved as {}",
+                        disk,
+                        recovery.corruptBytes(),
+                        MapLog.LOG,
+                        MapLog.CORRUPT);
+            }
+            if (recovery.tornBytes() > 0)
+                LOG.info("{}: discarded a torn write of {} bytes at the end of {}", disk, recovery.tornBytes(), MapLog.LOG);
+            if (!log.isUsable()) {
+                log.startCompaction(recovered.entrySet().stream()
+                        .map(record -> new StorageRecord(record.getKey().bytes(), record.getValue()))
+                        .iterator());
+                while (!log.compactStep()) {}
+            }
+            WriteAheadLog opened = new WriteAheadLog(log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null);
+            opened.writer.start();
+            return opened;
+        } catch (IOException | RuntimeException | Error error) {
+            disk.close();
+            throw error;
+        }
+    }
+
+    /**
+     * Returns false if corruption was found, by this process or an earlier one, and {@link #markRepaired} has not been
+     * called since.
+     */
+    public boolean isIntact() {
+        return isIntact;
+    }
+
+    /** Clears the corruption marker, once the owner has dealt with the lost data. */
+    public void markRepaired() {
+        if (!isIntact) append(List.of(new StorageRecord(CORRUPTION_MARKER.bytes(), null)));
+    }
+
+    /** Sets the listener for write failures. It receives null once the disk has recovered. */
+    public synchronized void onError(Consumer<? super @Nullable IOException> listener) {
+        errorListener = listener;
+    }
+
+    /**
+     * Appends a batch of changes atomically. The caller must not modify the arrays afterwards.
+     *
+     * @throws IllegalArgumentException if a key exceeds 65,535 bytes, or a key and value together 128 MiB
+     */
+    public void append(List<StorageRecord> changes) {
+        for (StorageRecord record : changes) RecordCodec.check(record.key(), record.value());
+        synchronized (this) {
+            if (closed) return;
+            for (StorageRecord record : changes) pending.changes.put(new Key(record.key()), record.value());
+            notifyAll();
+        }
+    }
+
+    /** Returns whether the owner should call {@link #offerSnapshot}, because a compaction is due. */
+    public boolean needsSnapshot() {
+        return needsSnapshot;
+    }
+
+    /**
+     * Provides a snapshot of the map that includes all changes appended so far.
+     *
+     * @param snapshot iterated later by the writer thread
+     */
+    public synchronized void offerSnapshot(Iterator<StorageRecord> snapshot) {
+        needsSnapshot = false;
+        pending.snapshot = snapshot;
+        notifyAll();
+    }
+
+/** Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. */
+public synchronized CompletableFuture<Void> flush() {
+if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
+CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(flush); notifyAll(); return flush; }
+
+
+    // ---- writer thread ----
+
+    private void run() {
+        for (boolean isLast = false; !isLast; ) {
+            awaitWork();
+            isLast = writeBatch();
+        }
+        try {
+            log.close();
+        } catch (IOException error) {
+            LOG.warn("{}: failed to close the log", location, error);
+        }
+    }
+
+    private synchronized void awaitWork() {
+        long retryNanos = System.nanoTime() + RETRY_NANOS;
+        while (failure != null && !closed && await(retryNanos)) {}
+        while (pending.isEmpty() && !closed && failure == null && !isCompacting && await(dueNanos())) {}
+    }
+
+    /** Returns when the next fsync or verification is due. */
+    private long dueNanos() {
+        return isUnchecked ? Math.min(nextFsyncNanos, nextCheckNanos) : nextFsyncNanos;
+    }
+
+
+
+    private synchronized Batch take() {
+        Batch next = pending;
+        
+        next.isLast = closed;
+        pending = new Batch();
+        return next;
+    }
+
+    /** Writes the pending batch. Returns whether the log is closed and finished. */
+    private boolean writeBatch() {
+        Batch next = take();
+        long fsyncAt = nextFsyncNanos;
+        
+        pendingFlushes.addAll(next.flushes);
+        try {
+            if (System.nanoTime() - nextCheckNanos >= 0) {
+                log.check();
+                nextCheckNanos = System.nanoTime() + CHECK_NANOS;
+                isUnchecked = false;
+            } else if (!next.changes.isEmpty()) isUnchecked = true;
+            if (next.snapshot != null) log.startCompaction(next.snapshot);
+            log.append(next.changes);
+            if (fsyncAt == Long.MAX_VALUE && !next.changes.isEmpty()) fsyncAt = System.nanoTime() + fsyncIntervalNanos;
+            boolean isDue =  !pendingFlushes.isEmpty() || next.isLast || System.nanoTime() - fsyncAt >= 0;
+            if (fsyncAt != Long.MAX_VALUE && isDue) {
+                log.fsync();
+                fsyncAt = Long.MAX_VALUE;
+            }
+            log.compactStep();
+            if (log.isUsable()) {
+                report(null);
+                if (fsyncAt == Long.MAX_VALUE) addSatisfied(pendingFlushes);
+                complete(pendingFlushes, null);
+            } else if (!log.isCompacting())
+                throw failure == null ? new IOException("the log must be rewritten") : failure;
+        } catch (IOException | RuntimeException | Error error) {
+            log.abortCompaction();
+            IOException cause = error instanceof IOException io ? io : new IOException(error);
+            if (log.isUsable()) retry(next.changes);
+            needsSnapshot = log.shouldCompact();
+            report(cause);
+            complete(pendingFlushes, cause);
+        }
+        synchronized (this) {
+            nextFsyncNanos = fsyncAt;
+            isCompacting = log.isCompacting();
+            needsSnapshot = log.shouldCompact() && pending.snapshot == null;
+        }
+        return next.isLast && (log.isUsable() || !log.isCompacting());
+    }
+
+    /** After an fsync, adds the flushes requested meanwhile, unless they wait for newer changes. */
+    private synchronized void addSatisfied(List<CompletableFuture<Void>> pendingFlushes) {
+        if (!pending.changes.isEmpty()) return;
+        pendingFlushes.addAll(pending.flushes);
+        pending.flushes.clear();
+    }
+
+    /** Waits for a notification. Returns false once {@code untilNanos} has passed. */
+    @SuppressWarnings("WaitNotInLoop") // the callers loop
+    private boolean await(long untilNanos) {
+        long nanos = untilNanos == Long.MAX_VALUE ? Long.MAX_VALUE : untilNanos - System.nanoTime();
+        
+        try {
+            TimeUnit.NANOSECONDS.timedWait(this, nanos); // returns at once if nanos <= 0
+        } catch (InterruptedException e) {
+            return false;
+        }
+        return nanos > 0;
+    }
+
+    /** Requeues changes after a failed write, unless they have been superseded. */
+    private synchronized void retry(Map<Key, byte @Nullable []> changes) {
+        changes.forEach((key, value) -> {
+            if (!pending.changes.containsKey(key)) pending.changes.put(key, value);
+        });
+    }
+
+    private void report(@Nullable IOException now) {
+        Consumer<? super @Nullable IOException> listener;
+        synchronized (this) {
+            if (failure == null && now == null) return;
+            if (now == null) LOG.info("{}: disk recovered, all changes are written", location);
+            else if (failure == null) LOG.error("{}: write failed; retrying every second", location, now);
+            failure = now;
+            listener = errorListener;
+        }
+        listener.accept(now);
+    }
+
+    private static void complete(List<CompletableFuture<Void>> pendingFlushes, @Nullable IOException error) {
+        // On other threads, since dependent stages may block.
+for (CompletableFuture<Void> flush : pendingFlushes) Thread.startVirtualThread(() -> { if (error == null) flush.complete(null); else flush.completeExceptionally(error); });
+        pendingFlushes.clear();
+    }
+
+    /**
+     * Writes and fsyncs all pending changes, and closes the log.
+     *
+     * @throws UncheckedIOException on a disk error; unwritten changes are lost
+     */
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+            notifyAll();
+        }
+        boolean interrupted = false;
+        while (true) {
+            try {
+                writer.join();
+                break;
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) Thread.currentThread().interrupt();
+        IOException lost = failure; // safe without the lock after the join
+        if (lost != null)
+            throw new UncheckedIOException(location + " was closed with unwritten changes: " + lost.getMessage(), lost);
+    }
+}

@@ -1,0 +1,112 @@
+package dev.grapevine.testkit;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Machine;
+import dev.grapevine.runtime.Driver;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.MachineObserver;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.sim.Disk;
+import dev.grapevine.sim.Host;
+import dev.grapevine.sim.MachineFactory;
+import dev.grapevine.sim.Simulation;
+import dev.grapevine.sim.Start;
+import dev.grapevine.stack.NodeSettings;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated host, which runs one process at a time. */
+final class VirtualHost implements Environment, Binding, MachineFactory {
+    private final Simulation simulation;
+    private final VirtualTime time;
+    private final Map<Class<?>, Object> shared;
+    private final RandomGenerator random;
+    private final Host host;
+    private @Nullable VirtualDriver driver;
+
+    VirtualHost(Simulation simulation, VirtualTime time, Map<Class<?>, Object> shared, RandomGenerator random) {
+        this.simulation = simulation;
+        this.time = time;
+        this.shared = shared;
+        this.random = random;
+        this.host = simulation.add(this);
+    }
+
+    Host host() {
+        return host;
+    }
+
+    /** Returns the driver of the current or last process. */
+    @Nullable
+    VirtualDriver driver() {
+        return driver;
+    }
+
+    @Override
+    public Binding bind(String name, Address bind) {
+        return this;
+    }
+
+    @Override
+    public Address address() {
+        return host.address();
+    }
+
+    @Override
+    public boolean isSimulated() {
+        return true;
+    }
+
+    @Override
+    public long epochMillis() {
+        return simulation.epochMillis(host);
+    }
+
+    @Override
+    public long entropy() {
+        return random.nextLong();
+    }
+
+    @Override
+    public long randomSeed() {
+        return random.nextLong();
+    }
+
+    @Override
+    public NodeSettings adjusted(NodeSettings settings) {
+        return settings;
+    }
+
+    @Override
+    public <T> T shared(Class<T> type, Supplier<? extends T> factory) {
+        return type.cast(shared.computeIfAbsent(type, key -> factory.get()));
+    }
+
+    @Override
+    public Driver run(Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+        VirtualDriver created = new VirtualDriver(simulation, time, host, settings.name(), machine, listener, observer);
+        driver = created;
+        simulation.restart(host);
+        return created;
+    }
+
+    /** A simulated host keeps its address. */
+    @Override
+    public void close() {}
+
+    @Override
+    public Machine start(Start start) {
+        if (driver == null) throw new IllegalStateException("no node was started on " + host);
+        return driver.machine();
+    }
+
+    @Override
+    public void published(Event event, Disk disk) {
+        if (driver != null) driver.published(event);
+    }
+}
