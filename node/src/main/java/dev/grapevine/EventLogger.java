@@ -79,7 +79,9 @@ final class EventLogger {
                         "nobody has answered for " + seconds(isolated.silentNanos())
                                 + ": this node may be cut off, or its seeds do not run");
             case Rejoined rejoined ->
-                write(Level.INFO, rejoined.from() + " answers after " + seconds(rejoined.silentNanos()) + " of silence");
+                write(
+                        Level.INFO,
+                        rejoined.from() + " answers after " + seconds(rejoined.silentNanos()) + " of silence");
             case SelfPreservationStarted started ->
                 write(
                         Level.WARN,

@@ -1,62 +1,40 @@
 package dev.grapevine;
 
-import java.util.random.RandomGeneratorFactory;
-import java.util.random.RandomGenerator.SplittableGenerator;
-import java.util.function.Function;
-import java.util.concurrent.Executor;
-import java.util.Objects;
-import java.util.Base64;
-import java.nio.file.Path;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import dev.grapevine.wire.KeyRing;
-import dev.grapevine.state.StateReplica;
-import dev.grapevine.state.StateEvent;
-import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.stack.NodeSettings;
-import dev.grapevine.runtime.Environment;
-import dev.grapevine.runtime.Binding;
-import dev.grapevine.runtime.AdvertisedHost;
-import dev.grapevine.runtime.AddressSelector;
-import dev.grapevine.runtime.DriverSettings;
-import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.recorder.RecorderSettings;
-import dev.grapevine.recorder.Recorder;
-import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.core.Machine;
-import dev.grapevine.core.Input;
-import dev.grapevine.core.GossipMode;
-import dev.grapevine.core.Effects;
-import dev.grapevine.core.Effect;
 import dev.grapevine.coordinates.CoordinateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.GossipMode;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.query.QueryReceived;
+import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.rpc.RequestReceived;
 import dev.grapevine.rumor.PublishRumor;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.stack.InitialSync;
-import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.Wire;
+import dev.grapevine.wire.KeyRing;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -98,7 +76,9 @@ public final class Grapevine implements AutoCloseable {
     private final EventRouter router;
     private final NodeResources resources;
     private final ListenerRegistry listeners;
-    private final ReplicatedState state; private final Rpc rpc; private final RingHandoff rings;
+    private final ReplicatedState state;
+    private final Rpc rpc;
+    private final RingHandoff rings;
     private final AtomicBoolean closing = new AtomicBoolean();
     private @Nullable CompletableFuture<Void> leaveFuture; // guarded by listeners
     private @Nullable ServiceRegistry services; // guarded by listeners
@@ -125,7 +105,8 @@ public final class Grapevine implements AutoCloseable {
         this.state = new ReplicatedState(new Replica(name, driver, machine::state, listeners), resources.store());
         KeyedExecutor executor = new KeyedExecutor(driver.executor());
         this.rings = new RingHandoff(this, driver, executor);
-        RpcDispatcher handlers = new RpcDispatcher(driver, rings); this.rpc = new Rpc(handlers, driver, this::ring);
+        RpcDispatcher handlers = new RpcDispatcher(driver, rings);
+        this.rpc = new Rpc(handlers, driver, this::ring);
         InspectionHandler inspections = new InspectionHandler(this, driver, executor, inspectable);
         router.setInternalHandler(event -> {
             if (event instanceof RequestReceived received) handlers.onRequestReceived(received);
@@ -227,7 +208,8 @@ public final class Grapevine implements AutoCloseable {
      */
     public void awaitMembers(int count, Duration timeout) {
         if (!waitFor(() -> router.live() >= count, timeout)) {
-            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for " + count + " live members; it sees " + router.live()
+            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for "
+                    + count + " live members; it sees " + router.live()
                     + nameConflict().map(conflict -> ": " + conflict).orElse(""));
         }
     }
@@ -246,7 +228,8 @@ public final class Grapevine implements AutoCloseable {
      */
     public void awaitMembers(Predicate<? super List<Member>> condition, Duration timeout) {
         if (!waitFor(() -> condition.test(members()), timeout)) {
-            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis() + " ms waiting for the condition; members: " + members());
+            throw new ClusterTimeoutException(name + " timed out after " + timeout.toMillis()
+                    + " ms waiting for the condition; members: " + members());
         }
     }
 
@@ -289,11 +272,6 @@ public final class Grapevine implements AutoCloseable {
         return driver.command(new PublishRumor(payload.clone())).thenAccept(id -> {});
     }
 
-
-
-
-
-
     /** Returns the service registry. */
     public ServiceRegistry services() {
         synchronized (listeners) {
@@ -303,11 +281,14 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Returns the replicated state: CRDT maps, sets and counters, and per-node state. */
-    public ReplicatedState state() { return state; }
+    public ReplicatedState state() {
+        return state;
+    }
 
-/** Returns the RPC API: requests to one member, or to the owner of a key. */
-public Rpc rpc() { return rpc; }
-
+    /** Returns the RPC API: requests to one member, or to the owner of a key. */
+    public Rpc rpc() {
+        return rpc;
+    }
 
     /**
      * Returns the evidence for a member's current status, oldest first: which probes were sent, by whom, and their
@@ -380,10 +361,10 @@ public Rpc rpc() { return rpc; }
         return execute(new MemberCommand.SetAddress(address));
     }
 
-
-
-/** Returns the encryption keys, for rotating them without downtime. */
-public Keyring keyring() { return new Keyring(driver); }
+    /** Returns the encryption keys, for rotating them without downtime. */
+    public Keyring keyring() {
+        return new Keyring(driver);
+    }
 
     /** Removes a failed member from the member list of every node, without waiting for it to be reaped. */
     public CompletableFuture<Void> forceLeave(String member) {
@@ -426,15 +407,6 @@ public Keyring keyring() { return new Keyring(driver); }
         return new Query(driver, name, new byte[0], Map.of(), Duration.ZERO);
     }
 
-
-
-
-
-
-
-
-
-
     /**
      * Returns the ring with this name, which shards keys across the members. The first call creates it.
      *
@@ -446,10 +418,6 @@ public Keyring keyring() { return new Keyring(driver); }
             throw new IllegalStateException("rings need the full member list and cannot be used with partialView");
         return rings.ring(name);
     }
-
-
-
-
 
     /** Adds a listener for queries with this name. */
     public Subscription onQuery(String name, Consumer<? super Query.Request> listener) {
@@ -557,291 +525,289 @@ public Keyring keyring() { return new Keyring(driver); }
         return name + "@" + address();
     }
 
-/** Configures and starts a node. The defaults suit a single data center. Not thread-safe. */
-public static final class Builder {
-private static final int DEFAULT_PORT = 7946;
+    /** Configures and starts a node. The defaults suit a single data center. Not thread-safe. */
+    public static final class Builder {
+        private static final int DEFAULT_PORT = 7946;
 
-private final NodeConfig config;
+        private final NodeConfig config;
 
-private Builder(String name) { config = new NodeConfig(name); }
-
-    /**
-     * Sets the cluster name; the default is {@code default}. Packets from other clusters are dropped before they are
-     * decoded.
-     */
-    public Builder cluster(String cluster) {
-        if (cluster.isBlank()) throw new IllegalArgumentException("cluster must not be blank");
-        config.cluster = cluster;
-        return this;
-    }
-
-    /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
-    public Builder profile(Profile profile) {
-        config.profile = profile;
-        return this;
-    }
-
-    /**
-     * Sets the failure detector's probe interval; the default comes from the profile (LAN: 1 s). A longer interval
-     * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
-     */
-    public Builder probeInterval(Duration interval) {
-        config.probeInterval = positive("probeInterval", interval);
-        return this;
-    }
-
-    /**
-     * Sets how long a suspect has to refute before it is declared failed, in a cluster of ten; the timeout grows with
-     * the cluster size. The default comes from the profile (LAN: 400 ms). A longer timeout tolerates longer pauses and
-     * detects crashes later.
-     */
-    public Builder suspicionTimeout(Duration duration) {
-        config.suspicionTimeout = positive("suspicionTimeout", duration);
-        return this;
-    }
-
-    /**
-     * Enables the phi accrual failure detector (Hayashibara et al., 2004), which adapts the time until a suspicion to
-     * the delays observed for each member. Without it, a member has half a {@link #probeInterval} to respond.
-     *
-     * @param threshold {@code > 0}, typically 8; the time until a suspicion is proportional to it
-     */
-    public Builder phiAccrual(double threshold) {
-        if (!(threshold > 0)) throw new IllegalArgumentException("phiAccrual threshold must be positive: " + threshold);
-        config.phiThreshold = threshold;
-        return this;
-    }
-
-    private static Duration positive(String setting, Duration duration) {
-        if (!duration.isPositive()) throw new IllegalArgumentException(setting + " must be positive: " + duration);
-        return duration;
-    }
-
-    /**
-     * Sets how long a failed member stays in the member list; the default is three days. It is then reaped together
-     * with its state, and an event reports config. The shortest setting in the cluster applies.
-     */
-    public Builder reapFailedAfter(Duration duration) {
-        config.reapFailedAfter = positive("reapFailedAfter", duration);
-        return this;
-    }
-
-    /**
-     * Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the
-     * cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full member
-     * list are rejected.
-     */
-    public Builder partialView() {
-        config.partialView = true;
-        return this;
-    }
-
-    /**
-     * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
-     * port.
-     *
-     * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
-     * @throws IllegalArgumentException if it is not an IP literal
-     */
-    public Builder bind(String address) {
-        config.bind = NodeLauncher.parseBindAddress(address, DEFAULT_PORT);
-        return this;
-    }
-
-    /**
-     * Sets the address advertised to other members, if it differs from the bind address. A node bound to the wildcard
-     * address starts by advertising a private address, preferably on the interface of the default route, and switches
-     * to the address that a peer observes.
-     *
-     * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
-     *     re-resolved periodically; the default port is the bound port
-     * @throws IllegalArgumentException if it is none of these
-     */
-    public Builder advertise(String address) {
-        String error = Address.parse(address, 0) == null ? SeedParser.validate(address) : null;
-        if (error != null) throw new IllegalArgumentException("invalid advertise address \"" + address + "\": " + error);
-        config.advertised = address;
-        return this;
-    }
-
-    /**
-     * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
-     * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
-     *
-     * @throws IllegalArgumentException if a seed is malformed or empty
-     */
-    public Builder seeds(String... seeds) {
-        for (String seed : seeds)
-            config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
-        return this;
-    }
-
-    /**
-     * Sets this node's tags, which are visible to all members.
-     *
-     * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
-     *     is not a valid {@link Ring} weight
-     */
-    public Builder tags(Map<String, String> tags) {
-        config.tags = RingMembers.validateTags(tags);
-        return this;
-    }
-
-    /**
-     * Encrypts all traffic with AES-256-GCM. All nodes of a cluster need the same key.
-     *
-     * @param key 32 bytes
-     */
-    public Builder encryptionKey(byte[] key) {
-        config.keys = KeyRing.of(key);
-        return this;
-    }
-
-    /**
-     * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
-     *
-     * @param base64 32 bytes in Base64
-     * @throws IllegalArgumentException if it is invalid; the message does not include the key
-     */
-    public Builder encryptionKey(String base64) {
-        Objects.requireNonNull(base64, "encryptionKey must not be null");
-        byte[] key;
-        try {
-            key = Base64.getDecoder().decode(base64.strip());
-        } catch (IllegalArgumentException e) {
-            key = new byte[0];
+        private Builder(String name) {
+            config = new NodeConfig(name);
         }
-        if (key.length != 32)
-            throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
-                    + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
-        return encryptionKey(key);
+
+        /**
+         * Sets the cluster name; the default is {@code default}. Packets from other clusters are dropped before they are
+         * decoded.
+         */
+        public Builder cluster(String cluster) {
+            if (cluster.isBlank()) throw new IllegalArgumentException("cluster must not be blank");
+            config.cluster = cluster;
+            return this;
+        }
+
+        /** Selects the timeouts for a kind of network: {@code LOCAL}, {@code LAN} (the default) or {@code WAN}. */
+        public Builder profile(Profile profile) {
+            config.profile = profile;
+            return this;
+        }
+
+        /**
+         * Sets the failure detector's probe interval; the default comes from the profile (LAN: 1 s). A longer interval
+         * sends less traffic and detects crashes later; {@code grapevine sim sweep} quantifies the trade-off.
+         */
+        public Builder probeInterval(Duration interval) {
+            config.probeInterval = positive("probeInterval", interval);
+            return this;
+        }
+
+        /**
+         * Sets how long a suspect has to refute before it is declared failed, in a cluster of ten; the timeout grows with
+         * the cluster size. The default comes from the profile (LAN: 400 ms). A longer timeout tolerates longer pauses and
+         * detects crashes later.
+         */
+        public Builder suspicionTimeout(Duration duration) {
+            config.suspicionTimeout = positive("suspicionTimeout", duration);
+            return this;
+        }
+
+        /**
+         * Enables the phi accrual failure detector (Hayashibara et al., 2004), which adapts the time until a suspicion to
+         * the delays observed for each member. Without it, a member has half a {@link #probeInterval} to respond.
+         *
+         * @param threshold {@code > 0}, typically 8; the time until a suspicion is proportional to it
+         */
+        public Builder phiAccrual(double threshold) {
+            if (!(threshold > 0))
+                throw new IllegalArgumentException("phiAccrual threshold must be positive: " + threshold);
+            config.phiThreshold = threshold;
+            return this;
+        }
+
+        private static Duration positive(String setting, Duration duration) {
+            if (!duration.isPositive()) throw new IllegalArgumentException(setting + " must be positive: " + duration);
+            return duration;
+        }
+
+        /**
+         * Sets how long a failed member stays in the member list; the default is three days. It is then reaped together
+         * with its state, and an event reports config. The shortest setting in the cluster applies.
+         */
+        public Builder reapFailedAfter(Duration duration) {
+            config.reapFailedAfter = positive("reapFailedAfter", duration);
+            return this;
+        }
+
+        /**
+         * Keeps a partial view (HyParView) instead of the full member list, for very large clusters. All nodes of the
+         * cluster must use it. Rumors, topics and aggregates still reach every member; features that need the full member
+         * list are rejected.
+         */
+        public Builder partialView() {
+            config.partialView = true;
+            return this;
+        }
+
+        /**
+         * Sets the address to bind for both UDP and TCP. The default is {@code 127.0.0.1:0}: loopback only, on an ephemeral
+         * port.
+         *
+         * @param address {@code 10.0.0.5} or {@code [::]:7946}; the default port is 7946, and port 0 picks a free one
+         * @throws IllegalArgumentException if it is not an IP literal
+         */
+        public Builder bind(String address) {
+            config.bind = NodeLauncher.parseBindAddress(address, DEFAULT_PORT);
+            return this;
+        }
+
+        /**
+         * Sets the address advertised to other members, if it differs from the bind address. A node bound to the wildcard
+         * address starts by advertising a private address, preferably on the interface of the default route, and switches
+         * to the address that a peer observes.
+         *
+         * @param address {@code 10.0.0.5:7946}, an interface name such as {@code eth0}, or {@code host:7946}, which is
+         *     re-resolved periodically; the default port is the bound port
+         * @throws IllegalArgumentException if it is none of these
+         */
+        public Builder advertise(String address) {
+            String error = Address.parse(address, 0) == null ? SeedParser.validate(address) : null;
+            if (error != null)
+                throw new IllegalArgumentException("invalid advertise address \"" + address + "\": " + error);
+            config.advertised = address;
+            return this;
+        }
+
+        /**
+         * Adds seeds to join through, as {@code host:port} or {@code [v6]:port}; one string may hold a comma-separated
+         * list. The default port is this node's own. The node re-resolves host names and retries indefinitely.
+         *
+         * @throws IllegalArgumentException if a seed is malformed or empty
+         */
+        public Builder seeds(String... seeds) {
+            for (String seed : seeds)
+                config.seeds.addAll(SeedParser.parse(Objects.requireNonNull(seed, "seeds must not contain null")));
+            return this;
+        }
+
+        /**
+         * Sets this node's tags, which are visible to all members.
+         *
+         * @throws IllegalArgumentException if they exceed {@link Tags#MAX_BYTES}, a key is empty, or the {@code weight} tag
+         *     is not a valid {@link Ring} weight
+         */
+        public Builder tags(Map<String, String> tags) {
+            config.tags = RingMembers.validateTags(tags);
+            return this;
+        }
+
+        /**
+         * Encrypts all traffic with AES-256-GCM. All nodes of a cluster need the same key.
+         *
+         * @param key 32 bytes
+         */
+        public Builder encryptionKey(byte[] key) {
+            config.keys = KeyRing.of(key);
+            return this;
+        }
+
+        /**
+         * Like {@link #encryptionKey(byte[])}, with a Base64 key as printed by {@code grapevine keygen}.
+         *
+         * @param base64 32 bytes in Base64
+         * @throws IllegalArgumentException if it is invalid; the message does not include the key
+         */
+        public Builder encryptionKey(String base64) {
+            Objects.requireNonNull(base64, "encryptionKey must not be null");
+            byte[] key;
+            try {
+                key = Base64.getDecoder().decode(base64.strip());
+            } catch (IllegalArgumentException e) {
+                key = new byte[0];
+            }
+            if (key.length != 32)
+                throw new IllegalArgumentException("encryptionKey must be 32 bytes in Base64; generate one with"
+                        + " \"grapevine keygen\" or \"openssl rand -base64 32\"");
+            return encryptionKey(key);
+        }
+
+        /**
+         * Allows unencrypted traffic on a non-loopback address, where anyone on the network can read and forge packets.
+         * Without this, such a node fails to start unless it has an encryption key.
+         */
+        public Builder allowPlaintext() {
+            config.allowPlaintext = true;
+            return this;
+        }
+
+        /**
+         * Persists the node's generation, peer addresses and replicated state in this directory, across restarts. By
+         * default nothing is persisted. Each node needs its own directory.
+         */
+        public Builder dataDirectory(Path directory) {
+            config.dataDirectory = directory;
+            return this;
+        }
+
+        /**
+         * Sets the maximum delay between a write and its fsync in the {@link #dataDirectory}; the default is one second. Zero
+         * syncs every batch of writes at once. This bounds what a power failure can lose; a process crash loses nothing
+         * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
+         */
+        public Builder fsyncInterval(Duration interval) {
+            config.fsyncInterval = interval;
+            return this;
+        }
+
+        /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
+        public Builder gossipMode(GossipMode mode) {
+            config.gossipMode = mode;
+            return this;
+        }
+
+        /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
+        public Builder fanout(int fanout) {
+            config.fanout = fanout;
+            return this;
+        }
+
+        /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
+        public Builder gossipInterval(Duration interval) {
+            config.gossipInterval = positive("gossipInterval", interval);
+            return this;
+        }
+
+        /**
+         * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
+         * may block or run tasks on the calling thread.
+         */
+        public Builder executor(Executor executor) {
+            config.executor = executor;
+            return this;
+        }
+
+        /**
+         * Limits the memory for topic messages retained for retransmission; the default is 32 MiB.
+         *
+         * @throws IllegalArgumentException if less than 2 MiB
+         */
+        public Builder topicBufferBytes(long bytes) {
+            config.protocols = config.protocols.withTopicBufferBytes(bytes);
+            return this;
+        }
+
+        /**
+         * Limits the average bandwidth of state replication; the default is 1 MiB per second. Small and recent entries have
+         * priority.
+         *
+         * @throws IllegalArgumentException if less than 1024
+         */
+        public Builder stateBytesPerSecond(long bytes) {
+            config.protocols = config.protocols.withStateBytesPerSecond(bytes);
+            return this;
+        }
+
+        /**
+         * Rejects inspection requests from tools such as {@code grapevine members --addr}. By default the node responds to
+         * any client that has the encryption key, or to any client at all in an unencrypted cluster.
+         */
+        public Builder disableInspection() {
+            config.inspectable = false;
+            return this;
+        }
+
+        /**
+         * Records all inputs of this node, up to 64 MiB, so that {@code grapevine replay} can reproduce the run exactly.
+         */
+        public Builder record(Path directory) {
+            config.recording = RecorderSettings.in(directory);
+            return this;
+        }
+
+        /**
+         * Like {@link #record(Path)}, with a size limit of at least 1 MiB. Beyond the limit the oldest segment is deleted,
+         * and exact replay is no longer possible.
+         */
+        public Builder record(Path directory, long maxBytes) {
+            config.recording = RecorderSettings.in(directory).withMaxBytes(maxBytes);
+            return this;
+        }
+
+        /**
+         * Binds the sockets and starts the node.
+         *
+         * @throws UncheckedIOException if the address cannot be bound or the data directory is unusable
+         * @throws IllegalArgumentException if settings conflict or exceed a limit
+         */
+        public Grapevine start() {
+            return new NodeLauncher(config).start(null);
+        }
+
+        /**
+         * Like {@link #start()}, with a callback for registering listeners and handlers.
+         *
+         * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing
+         */
+        public Grapevine start(Consumer<? super Grapevine> setup) {
+            return new NodeLauncher(config).start(setup);
+        }
     }
-
-    /**
-     * Allows unencrypted traffic on a non-loopback address, where anyone on the network can read and forge packets.
-     * Without this, such a node fails to start unless it has an encryption key.
-     */
-    public Builder allowPlaintext() {
-        config.allowPlaintext = true;
-        return this;
-    }
-
-    /**
-     * Persists the node's generation, peer addresses and replicated state in this directory, across restarts. By
-     * default nothing is persisted. Each node needs its own directory.
-     */
-    public Builder dataDirectory(Path directory) {
-        config.dataDirectory = directory;
-        return this;
-    }
-
-    /**
-     * Sets the maximum delay between a write and its fsync in the {@link #dataDirectory}; the default is one second. Zero
-     * syncs every batch of writes at once. This bounds what a power failure can lose; a process crash loses nothing
-     * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
-     */
-    public Builder fsyncInterval(Duration interval) {
-        config.fsyncInterval = interval;
-        return this;
-    }
-
-    /** Sets how rumors are exchanged: push, pull or push-pull (the default). */
-    public Builder gossipMode(GossipMode mode) {
-        config.gossipMode = mode;
-        return this;
-    }
-
-    /** Sets the number of random peers contacted in each rumor round, {@code 1..32}; the default is 1. */
-    public Builder fanout(int fanout) {
-        config.fanout = fanout;
-        return this;
-    }
-
-    /** Sets the interval between rumor rounds, {@code > 0}; the default comes from the profile (LAN: 200 ms). */
-    public Builder gossipInterval(Duration interval) {
-        config.gossipInterval = positive("gossipInterval", interval);
-        return this;
-    }
-
-    /**
-     * Sets the executor for listeners; the default is a virtual thread. The event loop never calls it directly, so it
-     * may block or run tasks on the calling thread.
-     */
-    public Builder executor(Executor executor) {
-        config.executor = executor;
-        return this;
-    }
-
-    /**
-     * Limits the memory for topic messages retained for retransmission; the default is 32 MiB.
-     *
-     * @throws IllegalArgumentException if less than 2 MiB
-     */
-    public Builder topicBufferBytes(long bytes) {
-        config.protocols = config.protocols.withTopicBufferBytes(bytes);
-        return this;
-    }
-
-    /**
-     * Limits the average bandwidth of state replication; the default is 1 MiB per second. Small and recent entries have
-     * priority.
-     *
-     * @throws IllegalArgumentException if less than 1024
-     */
-    public Builder stateBytesPerSecond(long bytes) {
-        config.protocols = config.protocols.withStateBytesPerSecond(bytes);
-        return this;
-    }
-
-    /**
-     * Rejects inspection requests from tools such as {@code grapevine members --addr}. By default the node responds to
-     * any client that has the encryption key, or to any client at all in an unencrypted cluster.
-     */
-    public Builder disableInspection() {
-        config.inspectable = false;
-        return this;
-    }
-
-    /**
-     * Records all inputs of this node, up to 64 MiB, so that {@code grapevine replay} can reproduce the run exactly.
-     */
-    public Builder record(Path directory) {
-        config.recording = RecorderSettings.in(directory);
-        return this;
-    }
-
-    /**
-     * Like {@link #record(Path)}, with a size limit of at least 1 MiB. Beyond the limit the oldest segment is deleted,
-     * and exact replay is no longer possible.
-     */
-    public Builder record(Path directory, long maxBytes) {
-        config.recording = RecorderSettings.in(directory).withMaxBytes(maxBytes);
-        return this;
-    }
-
-    /**
-     * Binds the sockets and starts the node.
-     *
-     * @throws UncheckedIOException if the address cannot be bound or the data directory is unusable
-     * @throws IllegalArgumentException if settings conflict or exceed a limit
-     */
-    public Grapevine start() { return new NodeLauncher(config).start(null); }
-
-    /**
-     * Like {@link #start()}, with a callback for registering listeners and handlers.
-     *
-     * @param setup called with the node before any event is delivered, so the listeners it adds miss nothing
-     */
-    public Grapevine start(Consumer<? super Grapevine> setup) { return new NodeLauncher(config).start(setup); }
-
-
-
-
-
-
-
-
-
-}
-
 }

@@ -13,18 +13,28 @@ import java.util.concurrent.CompletableFuture;
  * without an encryption key.
  */
 public final class Keyring {
-private final Driver driver;
+    private final Driver driver;
 
-Keyring(Driver driver) { this.driver = driver; }
+    Keyring(Driver driver) {
+        this.driver = driver;
+    }
 
-/** Adds a key for decrypting incoming traffic. */
-public CompletableFuture<Void> install(byte[] key) { return submit(new NodeCommand.InstallKey(key.clone())); }
+    /** Adds a key for decrypting incoming traffic. */
+    public CompletableFuture<Void> install(byte[] key) {
+        return submit(new NodeCommand.InstallKey(key.clone()));
+    }
 
-/** Makes an installed key the primary key, which encrypts outgoing traffic. */
-public CompletableFuture<Void> use(byte[] key) { return submit(new NodeCommand.UseKey(key.clone())); }
+    /** Makes an installed key the primary key, which encrypts outgoing traffic. */
+    public CompletableFuture<Void> use(byte[] key) {
+        return submit(new NodeCommand.UseKey(key.clone()));
+    }
 
-/** Removes a key. The primary key cannot be removed. */
-public CompletableFuture<Void> remove(byte[] key) { return submit(new NodeCommand.RemoveKey(key.clone())); }
+    /** Removes a key. The primary key cannot be removed. */
+    public CompletableFuture<Void> remove(byte[] key) {
+        return submit(new NodeCommand.RemoveKey(key.clone()));
+    }
 
-private CompletableFuture<Void> submit(Command command) { return driver.command(command).thenAccept(result -> {}); }
+    private CompletableFuture<Void> submit(Command command) {
+        return driver.command(command).thenAccept(result -> {});
+    }
 }

@@ -111,7 +111,8 @@ public final class MultiValueMap {
     }
 
     private CompletableFuture<WriteResult> write(String key, byte @Nullable [] value, @Nullable Read context) {
-        return replica.write(() -> StateKey.shared(namespace, key), value, context == null ? null : context.context, false);
+        return replica.write(
+                () -> StateKey.shared(namespace, key), value, context == null ? null : context.context, false);
     }
 
     /** Adds a listener for changes of keys with this prefix; an empty one matches all keys. */
@@ -126,6 +127,8 @@ public final class MultiValueMap {
 
     private Subscription listen(Predicate<String> keys, Consumer<? super Change> listener) {
         return replica.listen(
-                namespace, keys, change -> listener.accept(new Change(change.key().name(), new Read(change.after()))));
+                namespace,
+                keys,
+                change -> listener.accept(new Change(change.key().name(), new Read(change.after()))));
     }
 }

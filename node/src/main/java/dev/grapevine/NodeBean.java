@@ -38,7 +38,8 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
     public Map<String, String> getMembers() {
         Map<String, String> statuses = new TreeMap<>();
         node.members()
-                .forEach(member -> statuses.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
+                .forEach(member ->
+                        statuses.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
         return statuses;
     }
 

@@ -26,7 +26,8 @@ final class NodeMetrics {
         metrics.put("state_keys", (long) machine.state().store().size());
         machine.sentBytes().forEach((protocol, bytes) -> metrics.put("sent_bytes_" + protocol, bytes));
         collectTopics(machine.topics().metrics(), metrics);
-        for (Reason reason : Reason.values()) metrics.put("bad_packets_" + lowercase(reason), machine.badPackets(reason));
+        for (Reason reason : Reason.values())
+            metrics.put("bad_packets_" + lowercase(reason), machine.badPackets(reason));
     }
 
     static void collectTopics(TopicProtocol.Metrics topics, Map<String, Long> metrics) {

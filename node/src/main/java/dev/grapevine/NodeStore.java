@@ -8,8 +8,8 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.WriteAheadLog;
 import dev.grapevine.store.Key;
+import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -73,8 +73,7 @@ final class NodeStore implements AutoCloseable {
         } catch (CompletionException e) {
             Throwable cause = e.getCause();
             throw new UncheckedIOException(
-                    "cannot write to dataDirectory: "
-                            + (cause == null ? e : cause).getMessage(),
+                    "cannot write to dataDirectory: " + (cause == null ? e : cause).getMessage(),
                     new IOException(cause));
         }
         return next;
@@ -113,7 +112,8 @@ final class NodeStore implements AutoCloseable {
         List<StorageRecord> metadataRecords = new ArrayList<>();
         metadata.forEach((key, value) -> metadataRecords.add(new StorageRecord(key.bytes(), value)));
         log.offerSnapshot(Stream.concat(
-                        metadataRecords.stream(), replica.persistentRecords().stream().map(entry -> entry.get()))
+                        metadataRecords.stream(),
+                        replica.persistentRecords().stream().map(entry -> entry.get()))
                 .iterator());
     }
 
@@ -128,15 +128,16 @@ final class NodeStore implements AutoCloseable {
         while (remaining.hasNext()) {
             List<StorageRecord> batch = new ArrayList<>();
             for (long size = 0; remaining.hasNext() && size < RESTORE_BATCH_BYTES; ) {
-Map.Entry<Key, byte[]> entry = remaining.next(); remaining.remove();
-batch.add(new StorageRecord(entry.getKey().bytes(), entry.getValue()));
-size += entry.getKey().bytes().length + entry.getValue().length; }
+                Map.Entry<Key, byte[]> entry = remaining.next();
+                remaining.remove();
+                batch.add(new StorageRecord(entry.getKey().bytes(), entry.getValue()));
+                size += entry.getKey().bytes().length + entry.getValue().length;
+            }
             node.accept(new StateCommand.Restore(batch, log.isIntact(), remaining.hasNext()));
         }
         log.markRepaired();
         state = replica;
     }
-
 
     /** Sets the listener for write failures. It receives null once the store has recovered. */
     void onError(Consumer<? super @Nullable IOException> listener) {

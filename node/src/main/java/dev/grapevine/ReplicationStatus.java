@@ -4,9 +4,7 @@ import dev.grapevine.core.Convergence;
 import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateStore;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /** Reports on state replication at this node. */
 public final class ReplicationStatus {
@@ -14,7 +12,6 @@ public final class ReplicationStatus {
 
     ReplicationStatus(Replica replica) {
         this.replica = replica;
-        
     }
 
     /**
@@ -60,5 +57,4 @@ public final class ReplicationStatus {
     public long sentBytes() {
         return replica.driver().read(() -> replica.machine().get().sentBytes());
     }
-
 }

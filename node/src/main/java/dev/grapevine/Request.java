@@ -82,7 +82,8 @@ public final class Request {
         String message = error.toString();
         send(
                 RpcStatus.FAILED,
-                message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS)).getBytes(StandardCharsets.UTF_8));
+                message.substring(0, Math.min(message.length(), MAX_ERROR_CHARS))
+                        .getBytes(StandardCharsets.UTF_8));
     }
 
     // Fire and forget: the machine drops a response that is too late.

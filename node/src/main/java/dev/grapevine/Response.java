@@ -10,9 +10,13 @@ import java.nio.charset.StandardCharsets;
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record Response(String member, byte[] bytes) {
-/** Returns the payload decoded as UTF-8. */
-public String asString() { return new String(bytes, StandardCharsets.UTF_8); }
+    /** Returns the payload decoded as UTF-8. */
+    public String asString() {
+        return new String(bytes, StandardCharsets.UTF_8);
+    }
 
-@Override
-public String toString() { return "response from " + member + ", " + bytes.length + " bytes"; }
+    @Override
+    public String toString() {
+        return "response from " + member + ", " + bytes.length + " bytes";
+    }
 }

@@ -37,8 +37,10 @@ public final class Ring {
     private volatile RingMembers members;
     private volatile int expected; // 0 without a quorum
     private volatile List<OwnerTable> held = List.of(); // this node owns the keys that all of these tables assign to it
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> assignedListeners = new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> revokedListeners = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> assignedListeners =
+            new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> revokedListeners =
+            new CopyOnWriteArrayList<>();
     private int releasing; // revocations whose listeners have not returned; guarded by rings
 
     private final List<String> activeKeys = new ArrayList<>(); // keys with a running request handler; guarded by rings
@@ -61,7 +63,8 @@ public final class Ring {
             throw new IllegalArgumentException("tag key must not be empty or contain '=': \"" + key + "\"");
         String tag = key + "=" + value;
         if (Wire.utf8Size(tag) > RingHandoff.MAX_TAG_BYTES)
-            throw new IllegalArgumentException("ring tag must be at most " + RingHandoff.MAX_TAG_BYTES + " bytes of UTF-8: " + Wire.utf8Size(tag));
+            throw new IllegalArgumentException(
+                    "ring tag must be at most " + RingHandoff.MAX_TAG_BYTES + " bytes of UTF-8: " + Wire.utf8Size(tag));
         synchronized (handoff) {
             if (tag.equals(members.tag())) return this;
             members = handoff.membersFor(tag);
@@ -242,7 +245,8 @@ public final class Ring {
     }
 
     private boolean takesPart(OwnerTable table) {
-        return table.participants().stream().anyMatch(participant -> participant.name().equals(handoff.self()));
+        return table.participants().stream()
+                .anyMatch(participant -> participant.name().equals(handoff.self()));
     }
 
     /** Releases the keys that {@code next} assigns to others. */

@@ -55,9 +55,12 @@ final class RingConfigChecker {
         if (config.equals(published.getOrDefault(ring, DEFAULTS))) return;
         node.member(node.name()).ifPresent(self -> {
             published.put(ring, config);
-            node.state().nodeState().put(stateKey(ring), generationPrefix(self) + config).whenComplete((update, error) -> {
-                if (error != null) published.remove(ring);
-            });
+            node.state()
+                    .nodeState()
+                    .put(stateKey(ring), generationPrefix(self) + config)
+                    .whenComplete((update, error) -> {
+                        if (error != null) published.remove(ring);
+                    });
         });
     }
 
@@ -90,14 +93,16 @@ final class RingConfigChecker {
                         + RingMembers.weight(member) + ": " + error.get());
         }
         if (!ring.hasQuorum(view))
-            return Optional.of("ring " + ring.name() + " has no quorum: it needs " + ring.quorumSize() + " members and this node sees " + view.size());
+            return Optional.of("ring " + ring.name() + " has no quorum: it needs " + ring.quorumSize()
+                    + " members and this node sees " + view.size());
         if (ring.expected() == 0 || view.size() < 2L * ring.quorumSize()) return Optional.empty();
         return Optional.of("ring " + ring.name() + " expects " + ring.expected() + " members, but " + view.size()
                 + " are live: both sides of a partition may have a quorum");
     }
 
     private static String stateKey(Ring ring) {
-        return KEY_PREFIX + Long.toHexString(Hash.of(ring.name())); // hashed, since a ring name may exceed the key limit
+        return KEY_PREFIX
+                + Long.toHexString(Hash.of(ring.name())); // hashed, since a ring name may exceed the key limit
     }
 
     // Prefixes values, so that those of a previous process, restored from disk, are ignored.

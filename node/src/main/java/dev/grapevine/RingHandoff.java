@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import dev.grapevine.RingMembers.Vote;
 import dev.grapevine.RingMembers.View;
+import dev.grapevine.RingMembers.Vote;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
@@ -36,7 +36,8 @@ final class RingHandoff {
     static final int MAX_TAG_BYTES = StateKey.MAX_NAME_BYTES - VOTE_PREFIX.length();
     private static final long EVALUATION_INTERVAL_NANOS = 50_000_000; // minimum interval between evaluations
     private static final long RETRY_NANOS = 500_000_000;
-    private static final long AGREEMENT_TIMEOUT_NANOS = 2_000_000_000; // how long a leaving node waits for its peers' votes
+    private static final long AGREEMENT_TIMEOUT_NANOS =
+            2_000_000_000; // how long a leaving node waits for its peers' votes
     private static final long HANDOFF_TIMEOUT_NANOS = 60_000_000_000L; // and for work on revoked keys to finish
     private static final long LONG_PAUSE_NANOS = 1_000_000_000; // shorter than any failover
 
@@ -48,7 +49,8 @@ final class RingHandoff {
     private final KeyedExecutor executor;
     private final RingConfigChecker configChecker;
     private final AtomicInteger pauses = new AtomicInteger(); // long pauses whose keys are not released yet
-    private final Map<String, Ring> ringsByName = new ConcurrentSkipListMap<>(); // request handlers read it without the lock
+    private final Map<String, Ring> ringsByName =
+            new ConcurrentSkipListMap<>(); // request handlers read it without the lock
     private final Map<String, RingMembers> byTag = new LinkedHashMap<>(); // guarded by this, like all below
     private long staleUntilNanos;
     private long lastEvaluationNanos = Long.MIN_VALUE / 2;
@@ -131,7 +133,10 @@ final class RingHandoff {
         if (existing != null) return existing;
         isUsed = true;
         RingMembers created = new RingMembers(node, tag);
-        node.state().nodeState().getStrings(node.members(), VOTE_PREFIX + tag).forEach((member, text) -> created.recordVote(member, Vote.parse(text)));
+        node.state()
+                .nodeState()
+                .getStrings(node.members(), VOTE_PREFIX + tag)
+                .forEach((member, text) -> created.recordVote(member, Vote.parse(text)));
         byTag.put(tag, created);
         return created;
     }
@@ -202,7 +207,8 @@ final class RingHandoff {
         // Poll as well: an incarnation can grow without an event if the suspicion never reached this node.
         if (!stable) evaluateAt(lastEvaluationNanos + RETRY_NANOS);
         // Delayed, since peers must receive this node's last vote before they can take its keys.
-        if (leaveHandoff != null && isEmpty()) leaveHandoff.completeOnTimeout(null, 2 * EVALUATION_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
+        if (leaveHandoff != null && isEmpty())
+            leaveHandoff.completeOnTimeout(null, 2 * EVALUATION_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
     }
 
     /** Advances the hand-off as far as the votes allow. Returns whether it is complete. */
@@ -235,8 +241,9 @@ final class RingHandoff {
             Vote vote = needed ? new Vote(self.generation(), view.hash(), released, uses) : null;
             if (!members.recordOwnVote(self, vote)) return;
             String key = VOTE_PREFIX + members.tag();
-            CompletableFuture<WriteResult> written =
-                    vote == null ? node.state().nodeState().remove(key) : node.state().nodeState().put(key, vote.encode());
+            CompletableFuture<WriteResult> written = vote == null
+                    ? node.state().nodeState().remove(key)
+                    : node.state().nodeState().put(key, vote.encode());
             written.whenCompleteAsync(
                     (update, error) -> {
                         if (error != null) retryVote(members);

@@ -25,7 +25,6 @@ import java.util.function.Consumer;
 final class RpcDispatcher {
     private static final long RETRY_NANOS = 50_000_000;
 
-
     // The machine only limits requests that have not timed out. This bounds those queued behind a handler that hangs.
     private static final long MAX_QUEUED_BYTES = 128 << 20;
     private static final long REQUEST_OVERHEAD_BYTES = 2_048; // estimated overhead per request
@@ -46,7 +45,8 @@ final class RpcDispatcher {
     CompletableFuture<Response> request(String member, String handler, String key, byte[] payload, Duration timeout) {
         Objects.requireNonNull(member, "member must not be null");
         Objects.requireNonNull(handler, "handler must not be null");
-        RpcCommand command = new RpcCommand.Request(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
+        RpcCommand command =
+                new RpcCommand.Request(member, handler, key, payload.clone(), NANOSECONDS.convert(timeout));
         return driver.command(command, reply -> {
             RpcProtocol.Result result = (RpcProtocol.Result) reply;
             if (result.status() == RpcStatus.OK) return new Response(member, result.payload());
@@ -69,7 +69,8 @@ final class RpcDispatcher {
                     && (rpcError.reason() == RpcException.Reason.NOT_OWNER
                             || rpcError.reason() == RpcException.Reason.MEMBER_GONE
                             || rpcError.reason() == RpcException.Reason.RESTARTED);
-            if (!retryable || deadlineNanos - driver.nowNanos() < RETRY_NANOS) return CompletableFuture.failedFuture(error);
+            if (!retryable || deadlineNanos - driver.nowNanos() < RETRY_NANOS)
+                return CompletableFuture.failedFuture(error);
             // Async, so that application code never runs on the JDK's shared timeout thread.
             return driver.<Void>promise()
                     .completeOnTimeout(null, RETRY_NANOS, NANOSECONDS)
@@ -110,7 +111,7 @@ final class RpcDispatcher {
     }
 
     private void handle(RequestReceived received) {
-        
+
         // Shed requests whose sender has timed out, or an overloaded member would never catch up.
         if (driver.nowNanos() - driver.startNanos() >= received.deadlineNanos()) return;
         Request request = new Request(received, driver);

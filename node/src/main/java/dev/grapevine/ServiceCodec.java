@@ -41,7 +41,8 @@ final class ServiceCodec {
                     check.health().name().toLowerCase(Locale.ROOT),
                     check.output());
         if (text.length() > MAX_CHARS)
-            throw new IllegalArgumentException("registration of service " + service.name() + " is too large: " + text.length() + " characters, the limit is " + MAX_CHARS);
+            throw new IllegalArgumentException("registration of service " + service.name() + " is too large: "
+                    + text.length() + " characters, the limit is " + MAX_CHARS);
         return text.toString();
     }
 

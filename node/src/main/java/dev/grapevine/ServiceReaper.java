@@ -127,7 +127,8 @@ final class ServiceReaper {
                 .toList();
         failure.nextRequestNanos = driver.nowNanos() + (failure.requests < others.size() ? RETRY_NANOS : CHECK_NANOS);
         for (int i = 0; i < Math.min(PEERS_PER_REQUEST, others.size()); i++)
-            node.rpc().request(others.get(failure.requests++ % others.size()).name(), HANDLER, owner)
+            node.rpc()
+                    .request(others.get(failure.requests++ % others.size()).name(), HANDLER, owner)
                     .thenAcceptAsync(response -> onAgeReceived(owner, failure, response.asString()), driver.executor());
     }
 

@@ -202,7 +202,8 @@ public final class ServiceRegistry {
         String id = key.substring(PREFIX.length());
         Set<String> names = new HashSet<>();
         synchronized (this) {
-            Service now = node.state().nodeState()
+            Service now = node.state()
+                    .nodeState()
                     .get(owner, key)
                     .map(bytes -> ServiceCodec.parse(id, new String(bytes, StandardCharsets.UTF_8)))
                     .filter(service ->

@@ -26,7 +26,8 @@ class CallTest {
             b.rpc().onRequest("echo", call -> call.respond(call.bytes()));
             a.awaitMembers(2, Duration.ofSeconds(20));
             byte[] largest = new byte[16 << 20];
-            assertThat(a.rpc().request("b", "echo", largest, Duration.ofSeconds(60))
+            assertThat(a.rpc()
+                            .request("b", "echo", largest, Duration.ofSeconds(60))
                             .join()
                             .bytes())
                     .isEqualTo(largest);
@@ -39,7 +40,8 @@ class CallTest {
             assertThatThrownBy(() -> a.rpc().request("b", "none", "").join())
                     .hasCauseInstanceOf(RpcException.class)
                     .hasMessageContaining("b has no such handler: none");
-            assertThatThrownBy(() -> a.rpc().request("c", "size", "").join()).hasMessageContaining("no member is called c");
+            assertThatThrownBy(() -> a.rpc().request("c", "size", "").join())
+                    .hasMessageContaining("no member is called c");
         }
     }
 
@@ -49,18 +51,21 @@ class CallTest {
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
             for (Grapevine node : List.of(a, b)) {
                 node.rpc().onRequest("echo", call -> call.respond(call.bytes()));
-                node.rpc().onRequest(
-                        "back",
-                        call -> call.respond(node.rpc().request(call.sender(), "echo", call.bytes())
-                                .join()
-                                .bytes()));
+                node.rpc()
+                        .onRequest(
+                                "back",
+                                call -> call.respond(node.rpc()
+                                        .request(call.sender(), "echo", call.bytes())
+                                        .join()
+                                        .bytes()));
                 node.awaitMembers(2, Duration.ofSeconds(20));
             }
             for (int i = 0; i < 3; i++) {
                 b.rpc().onRequest("new " + i, call -> {});
                 a.rpc().request("b", "new " + i, "").join();
                 for (int j = 0; j < 500; j++)
-                    assertThat(a.rpc().request("b", "echo", "x").join().asString()).isEqualTo("x");
+                    assertThat(a.rpc().request("b", "echo", "x").join().asString())
+                            .isEqualTo("x");
                 assertThat(a.rpc().request("b", "back", "y").join().asString()).isEqualTo("y");
                 assertThat(b.rpc().request("a", "back", "z").join().asString()).isEqualTo("z");
             }
@@ -73,9 +78,11 @@ class CallTest {
         try (Grapevine a = Grapevine.start("a")) {
             assertThatThrownBy(() -> a.rpc().request(null, "echo", "")).hasMessage("the member is null");
             assertThatThrownBy(() -> a.rpc().request("a", null, "")).hasMessage("the handler's name is null");
-            assertThatThrownBy(() -> a.rpc().requestOwner("r", "\ud800", "")).hasMessageStartingWith("a key is Unicode text");
-            assertThatThrownBy(() ->
-                            a.rpc().requestOwner("r", "k", new byte[0], Duration.ZERO).join())
+            assertThatThrownBy(() -> a.rpc().requestOwner("r", "\ud800", ""))
+                    .hasMessageStartingWith("a key is Unicode text");
+            assertThatThrownBy(() -> a.rpc()
+                            .requestOwner("r", "k", new byte[0], Duration.ZERO)
+                            .join())
                     .hasMessageContaining("a call waits for more than 0");
         }
     }
@@ -86,11 +93,13 @@ class CallTest {
             Ring ring = a.ring("r");
             a.rpc().onRequest("r", call -> {});
             // A node owns nothing in its first second, so it asks again. Then nobody owns the key.
-            CompletableFuture<Boolean> timeoutsGoOn = a.rpc().requestOwner("r", "k", "").handle((answer, failed) -> {
-                return new CompletableFuture<Boolean>()
-                        .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)
-                        .join();
-            });
+            CompletableFuture<Boolean> timeoutsGoOn = a.rpc()
+                    .requestOwner("r", "k", "")
+                    .handle((answer, failed) -> {
+                        return new CompletableFuture<Boolean>()
+                                .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)
+                                .join();
+                    });
             ring.quorum(3);
             assertThat(timeoutsGoOn.get(20, TimeUnit.SECONDS)).isTrue();
         }
@@ -113,7 +122,8 @@ class CallTest {
                 a.members();
                 assertThat(Thread.interrupted()).isTrue();
             }
-            assertThat(a.rpc().request("b", "echo", "still here").join().asString()).isEqualTo("still here");
+            assertThat(a.rpc().request("b", "echo", "still here").join().asString())
+                    .isEqualTo("still here");
             a.state().lwwMap("m").put("k", "last").join().replicatedToAll().get(20, TimeUnit.SECONDS);
             a.state().flush().get(20, TimeUnit.SECONDS);
             assertThat(b.state().lwwMap("m").getString("k")).contains("last");

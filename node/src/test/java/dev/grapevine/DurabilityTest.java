@@ -34,7 +34,8 @@ class DurabilityTest {
                     local("a").dataDirectory(directory).seeds(seed(b)).start()) {
                 again.awaitMembers(2, SOON);
                 eventually(
-                        "b knows what a owns", () -> b.state().nodeState().getString("a", "role").equals(Optional.of("primary")));
+                        "b knows what a owns",
+                        () -> b.state().nodeState().getString("a", "role").equals(Optional.of("primary")));
                 assertThat(again.members().get(0).generation()).isGreaterThan(generation);
             }
             assertThat(received).isEmpty();
@@ -46,7 +47,8 @@ class DurabilityTest {
         try (Grapevine first = local("a").dataDirectory(directory).start()) {
             for (int i = 0; i < 60; i++) // more than one piece
             first.state().lwwMap("large").put("k" + i, new byte[50_000]).get(10, TimeUnit.SECONDS);
-            for (int i = 0; i < 100; i++) first.state().nodeState().put("k" + i, "old").get(10, TimeUnit.SECONDS);
+            for (int i = 0; i < 100; i++)
+                first.state().nodeState().put("k" + i, "old").get(10, TimeUnit.SECONDS);
             first.state().flush().get(10, TimeUnit.SECONDS);
         }
         try (Grapevine again = local("a").dataDirectory(directory).start()) {
@@ -59,13 +61,15 @@ class DurabilityTest {
     @Test
     void theClusterReplacesAMissingFile(@TempDir Path directory) throws Exception {
         try (Grapevine b = local("b").start()) {
-            try (Grapevine a = local("a").dataDirectory(directory).seeds(seed(b)).start()) {
+            try (Grapevine a =
+                    local("a").dataDirectory(directory).seeds(seed(b)).start()) {
                 a.awaitMembers(2, SOON);
                 for (int i = 0; i < 50; i++)
                     (i % 2 == 0 ? a : b).state().lwwMap("l").put("k" + i, "v").get(10, TimeUnit.SECONDS);
                 eventually(
                         "both have all",
-                        () -> a.state().status().size() == 50 && b.state().status().size() == 50);
+                        () -> a.state().status().size() == 50
+                                && b.state().status().size() == 50);
                 a.state().flush().get(10, TimeUnit.SECONDS);
             }
             Files.delete(directory.resolve("entries/log"));
@@ -98,7 +102,8 @@ class DurabilityTest {
             first.state().nodeState().remove("gone").get(10, TimeUnit.SECONDS);
         }
         try (Grapevine b = local("b").start();
-                Grapevine again = local("a").dataDirectory(directory).seeds(seed(b)).start()) {
+                Grapevine again =
+                        local("a").dataDirectory(directory).seeds(seed(b)).start()) {
             again.awaitMembers(2, SOON);
             eventually("b knows the facts", () -> b.state().nodeState().of("a").size() == 2);
             assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
@@ -118,25 +123,34 @@ class DurabilityTest {
             b.state().counter("visits").add(7).get(10, TimeUnit.SECONDS);
             a.state().set("drained").add("rack-7").get(10, TimeUnit.SECONDS);
             b.state().lwwMap("config").put("gone", "1").get(10, TimeUnit.SECONDS);
-            b.state().lwwMap("config")
+            b.state()
+                    .lwwMap("config")
                     .remove("gone")
                     .get(10, TimeUnit.SECONDS)
                     .replicatedToAll()
                     .get(10, TimeUnit.SECONDS);
             eventually(
                     "both have all",
-                    () -> a.state().counter("visits").value() == 7 && b.state().set("drained").contains("rack-7"));
-            eventually("and the first", () -> b.state().lwwMap("config").getString("mode").isPresent());
+                    () -> a.state().counter("visits").value() == 7
+                            && b.state().set("drained").contains("rack-7"));
+            eventually(
+                    "and the first",
+                    () -> b.state().lwwMap("config").getString("mode").isPresent());
         }
         try (Grapevine b = local("b").dataDirectory(directory.resolve("b")).start()) {
             eventually("b alone knows it all", () -> b.state().counter("visits").value() == 7);
-            eventually("what a wrote too", () -> b.state().lwwMap("config").getString("mode").equals(Optional.of("blue")));
+            eventually(
+                    "what a wrote too",
+                    () -> b.state().lwwMap("config").getString("mode").equals(Optional.of("blue")));
             assertThat(b.state().set("drained").contains("rack-7")).isTrue();
             assertThat(b.state().lwwMap("config").getString("gone")).isEmpty();
             try (Grapevine c = local("c").seeds(seed(b)).start()) {
                 eventually(
-                        "and gives it to a new node", () -> c.state().counter("visits").value() == 7);
-                eventually("all of it", () -> c.state().lwwMap("config").getString("mode").isPresent());
+                        "and gives it to a new node",
+                        () -> c.state().counter("visits").value() == 7);
+                eventually(
+                        "all of it",
+                        () -> c.state().lwwMap("config").getString("mode").isPresent());
             }
         }
     }

@@ -41,7 +41,8 @@ class EncryptionTest {
     @Test
     void aNodeWithAnotherKeyOrNoneStaysOutside() throws Exception {
         try (Grapevine a = local("a").encryptionKey(key(1)).start();
-                Grapevine wrong = local("wrong").encryptionKey(key(2)).seeds(seed(a)).start();
+                Grapevine wrong =
+                        local("wrong").encryptionKey(key(2)).seeds(seed(a)).start();
                 Grapevine clear = local("clear").seeds(seed(a)).start()) {
             eventually("a drops what both send", () -> badPackets(a) >= 4);
             for (Grapevine each : List.of(a, wrong, clear)) {

@@ -58,7 +58,8 @@ class ListenerTest {
             b.awaitMembers(2, SOON);
             a.onQuery(question -> question.respond("here"));
             BlockingQueue<Integer> answers = new LinkedBlockingQueue<>();
-            b.onRumor(rumor -> answers.add(b.query("who").send().join().responses().size()));
+            b.onRumor(rumor ->
+                    answers.add(b.query("who").send().join().responses().size()));
             b.gossip("go");
             assertThat(answers.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
         }

@@ -44,7 +44,11 @@ class StateTest {
     @Test
     void aFactSeenByEveryoneCanBeReadEverywhereAndReachesListeners() throws Exception {
         CompletableFuture<String> changes = new CompletableFuture<>();
-        b.state().nodeState().listen("ro", change -> changes.complete(change.owner() + " " + change.key() + "=" + change.asString()));
+        b.state()
+                .nodeState()
+                .listen(
+                        "ro",
+                        change -> changes.complete(change.owner() + " " + change.key() + "=" + change.asString()));
         ReplicationResult seen = everyone(a.state().nodeState().put("role", "primary"));
         assertThat(seen.members()).containsExactly("a", "b");
         assertThat(seen.count()).isEqualTo(2);
@@ -88,7 +92,9 @@ class StateTest {
     void listenersReceiveChangesOfMapsAndSetsFromOtherNodes() throws Exception {
         BlockingQueue<String> changes = new LinkedBlockingQueue<>();
         b.state().lwwMap("config").listen("mode", change -> changes.add(change.key() + "=" + change.asString()));
-        b.state().set("drained").listen(change -> changes.add(change.element() + (change.present() ? " comes" : " goes")));
+        b.state()
+                .set("drained")
+                .listen(change -> changes.add(change.element() + (change.present() ? " comes" : " goes")));
         everyone(a.state().lwwMap("config").put("mode", "blue"));
         everyone(a.state().lwwMap("config").put("other", "1"));
         everyone(a.state().lwwMap("config").remove("mode"));
@@ -103,8 +109,10 @@ class StateTest {
         BlockingQueue<String> changes = new LinkedBlockingQueue<>();
         b.state().nodeState().listenToKey("step", change -> changes.add(change.owner() + " step=" + change.asString()));
         b.state().nodeState().listenToKey("b", "step", change -> changes.add("b's own=" + change.asString()));
-        b.state().multiValueMap("carts")
-                .listenToKey("al", change -> changes.add("al=" + change.current().asStrings()));
+        b.state()
+                .multiValueMap("carts")
+                .listenToKey(
+                        "al", change -> changes.add("al=" + change.current().asStrings()));
         b.state().lwwMap("config").listenToKey("mode", change -> changes.add("mode=" + change.asString()));
         for (int step = 1; step <= 3; step++) {
             everyone(a.state().nodeState().put("steps", "no"));
@@ -152,7 +160,9 @@ class StateTest {
         everyone(here.put("alice", "apple"));
         MultiValueMap.Read before = here.get("alice");
         everyone(here.put("alice", "banana"));
-        everyone(b.state().multiValueMap("carts").put("alice", "cherry".getBytes(java.nio.charset.StandardCharsets.UTF_8), before));
+        everyone(b.state()
+                .multiValueMap("carts")
+                .put("alice", "cherry".getBytes(java.nio.charset.StandardCharsets.UTF_8), before));
         assertThat(here.get("alice").asStrings()).containsExactlyInAnyOrder("banana", "cherry");
         everyone(here.put("alice", "both".getBytes(java.nio.charset.StandardCharsets.UTF_8), here.get("alice")));
         assertThat(b.state().multiValueMap("carts").get("alice").asStrings()).containsExactly("both");
@@ -164,8 +174,10 @@ class StateTest {
         new java.util.Random(1).nextBytes(large);
         everyone(a.state().nodeState().put("model", large));
         assertThat(b.state().nodeState().get("a", "model").orElseThrow()).isEqualTo(large);
-        assertThatThrownBy(
-                        () -> a.state().nodeState().put("model", new byte[(16 << 20) + 1]).join())
+        assertThatThrownBy(() -> a.state()
+                        .nodeState()
+                        .put("model", new byte[(16 << 20) + 1])
+                        .join())
                 .hasMessageContaining("the limit is 16777216");
         CompletableFuture<WriteResult> refused = a.state().nodeState().put("x".repeat(256), "y"); // does not throw here
         assertThatThrownBy(refused::join).hasMessageContaining("the limit is 255");

@@ -1,7 +1,6 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.agent.http.Certificate;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpApi;

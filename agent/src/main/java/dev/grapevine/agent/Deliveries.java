@@ -2,8 +2,8 @@ package dev.grapevine.agent;
 
 import static dev.grapevine.agent.http.Json.object;
 
-import dev.grapevine.Request;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Request;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Member;

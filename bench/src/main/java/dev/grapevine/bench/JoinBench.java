@@ -2,7 +2,6 @@ package dev.grapevine.bench;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.SocketEnvironment;
 import java.io.IOException;

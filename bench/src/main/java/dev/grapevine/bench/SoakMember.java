@@ -1,7 +1,7 @@
 package dev.grapevine.bench;
 
-import dev.grapevine.RpcException;
 import dev.grapevine.Grapevine;
+import dev.grapevine.RpcException;
 import dev.grapevine.Service;
 import dev.grapevine.Topic;
 import dev.grapevine.core.Guarantee;
@@ -135,7 +135,8 @@ public final class SoakMember {
         CompletableFuture.allOf(
                         node.state().counter("said").add(1),
                         node.state().lwwMap("said").put(name, text),
-                        node.state().lwwMap("mode")
+                        node.state()
+                                .lwwMap("mode")
                                 .put("k" + ThreadLocalRandom.current().nextInt(50), text),
                         number % 2 == 1 ? members.add(life) : members.remove(life),
                         node.state().nodeState().put("number", text))
@@ -155,7 +156,11 @@ public final class SoakMember {
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         String question = life + " " + ++asked;
         try {
-            boolean isRight = node.rpc().request(other, "echo", question).join().asString().equals(question);
+            boolean isRight = node.rpc()
+                    .request(other, "echo", question)
+                    .join()
+                    .asString()
+                    .equals(question);
             write(isRight ? "answer " + other : "wrong-answer " + other);
         } catch (CompletionException failed) {
             if (!(failed.getCause() instanceof RpcException why)) throw failed;
@@ -180,8 +185,8 @@ public final class SoakMember {
         Map<String, String> said = new TreeMap<>();
         for (String key : node.state().lwwMap("said").keys())
             said.put(key, node.state().lwwMap("said").getString(key).orElse(""));
-        write("state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers() + " said="
-                + node.state().counter("said").value() + " " + said);
+        write("state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers()
+                + " said=" + node.state().counter("said").value() + " " + said);
     }
 
     /** Each line is written at once, so that it survives a kill. */

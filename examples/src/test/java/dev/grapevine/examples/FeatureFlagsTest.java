@@ -66,11 +66,7 @@ class FeatureFlagsTest {
                         .start()) {
             b.awaitMembers(2, SOON);
             a.awaitMembers(2, SOON);
-            new FeatureFlags(a)
-                    .set("dark-mode", true)
-                    .join()
-                    .replicatedToAll()
-                    .join();
+            new FeatureFlags(a).set("dark-mode", true).join().replicatedToAll().join();
             assertThat(new FeatureFlags(b).all()).isEqualTo(Map.of("dark-mode", true));
         }
     }

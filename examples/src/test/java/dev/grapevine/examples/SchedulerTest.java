@@ -124,7 +124,8 @@ class SchedulerTest {
     @GrapevineTest(nodes = 2, seeds = 1)
     void aNewcomerRepeatsNoRunWhileItCatchesUp(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(8_192));
-        for (int i = 0; i < 100; i++) cluster.node(i % 2).state().lwwMap("other").put("key-" + i, new byte[1_000]);
+        for (int i = 0; i < 100; i++)
+            cluster.node(i % 2).state().lwwMap("other").put("key-" + i, new byte[1_000]);
         cluster.runFor(Duration.ofSeconds(20));
         List<String> runs = new ArrayList<>();
         Deployment<Scheduler> schedulers = cluster.deploy(node -> {

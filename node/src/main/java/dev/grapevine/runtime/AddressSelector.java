@@ -48,7 +48,8 @@ public record AddressSelector(InetAddress ip, int prefixLength, boolean onDefaul
                     .toList()) {
                 if (!candidate.isUp() || candidate.isLoopback()) continue;
                 for (InterfaceAddress address : candidate.getInterfaceAddresses())
-                    all.add(new AddressSelector(address.getAddress(), address.getNetworkPrefixLength(), candidate.equals(onDefaultRoute)));
+                    all.add(new AddressSelector(
+                            address.getAddress(), address.getNetworkPrefixLength(), candidate.equals(onDefaultRoute)));
             }
         } catch (SocketException e) {
             throw new UncheckedIOException(e);
@@ -59,7 +60,8 @@ public record AddressSelector(InetAddress ip, int prefixLength, boolean onDefaul
     static @Nullable AddressSelector best(List<AddressSelector> all) {
         return all.stream()
                 .filter(AddressSelector::isPrivate)
-                .min(Comparator.comparing((AddressSelector candidate) -> !candidate.onDefaultRoute).thenComparingInt(AddressSelector::prefixLength))
+                .min(Comparator.comparing((AddressSelector candidate) -> !candidate.onDefaultRoute)
+                        .thenComparingInt(AddressSelector::prefixLength))
                 .orElse(null);
     }
 

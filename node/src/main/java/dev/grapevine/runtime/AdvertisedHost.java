@@ -43,7 +43,8 @@ public final class AdvertisedHost {
                     local);
         List<Address> found = DnsResolver.addresses(name, 0, port);
         if (found.isEmpty())
-            throw new IllegalArgumentException("invalid advertise address \"" + name + "\": not an IP address, a local interface or a known host");
+            throw new IllegalArgumentException(
+                    "invalid advertise address \"" + name + "\": not an IP address, a local interface or a known host");
         return new AdvertisedHost(number -> DnsResolver.addresses(name, number, port), found.getFirst());
     }
 

@@ -51,7 +51,8 @@ final class ChangeNotifier {
                 if (last || remainingNanos <= 0) return false;
                 lock.lock();
                 try {
-                    while (seen == changes && !ended && remainingNanos > 0) remainingNanos = changed.awaitNanos(remainingNanos);
+                    while (seen == changes && !ended && remainingNanos > 0)
+                        remainingNanos = changed.awaitNanos(remainingNanos);
                 } finally {
                     lock.unlock();
                 }

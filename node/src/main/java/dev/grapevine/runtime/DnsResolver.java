@@ -23,7 +23,8 @@ import java.util.function.Consumer;
  */
 final class DnsResolver {
     private static final int THREADS = 4;
-    private static final long WARN_INTERVAL_NANOS = 600_000_000_000L; // minimum interval between warnings about one host
+    private static final long WARN_INTERVAL_NANOS =
+            600_000_000_000L; // minimum interval between warnings about one host
 
     /** The lookup and logging state of a host name. */
     private static final class HostState {
@@ -89,8 +90,7 @@ final class DnsResolver {
         for (String spelling : List.of(varyCase(host, lookup), host))
             try {
                 List<Address> found = new ArrayList<>();
-                for (InetAddress ip : InetAddress.getAllByName(spelling))
-                    found.add(Address.of(ip.getAddress(), port));
+                for (InetAddress ip : InetAddress.getAllByName(spelling)) found.add(Address.of(ip.getAddress(), port));
                 return List.copyOf(found);
             } catch (UnknownHostException ignored) {
                 // Some resolvers, such as a hosts file passed to the JVM, are case-sensitive: fall back to the

@@ -108,7 +108,6 @@ public interface Driver extends AutoCloseable {
     /** Returns the executor for application code and blocking work. Each task gets its own thread. */
     Executor executor();
 
-
     /** Returns a future that completes once the machine has stopped and its ports are released. */
     CompletableFuture<Void> closed();
 

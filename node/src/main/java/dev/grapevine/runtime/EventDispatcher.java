@@ -23,7 +23,12 @@ final class EventDispatcher {
     private boolean draining; // guarded by this
     private boolean rejected; // guarded by this; whether the executor rejected the last task
 
-    EventDispatcher(EventLoop loop, DriverSettings settings, Consumer<? super Event> listener, Executor executor, CounterArray counters) {
+    EventDispatcher(
+            EventLoop loop,
+            DriverSettings settings,
+            Consumer<? super Event> listener,
+            Executor executor,
+            CounterArray counters) {
         this.loop = loop;
         this.name = settings.name;
         this.listener = listener;
@@ -48,7 +53,8 @@ final class EventDispatcher {
             if (draining) return;
             draining = true;
         }
-        if (isUserExecutor) loop.offload(this::scheduleDrain); // a user's executor may block, or run the listener inline
+        if (isUserExecutor)
+            loop.offload(this::scheduleDrain); // a user's executor may block, or run the listener inline
         else scheduleDrain();
     }
 

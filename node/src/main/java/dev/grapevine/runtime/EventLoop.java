@@ -25,7 +25,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -89,7 +88,6 @@ public final class EventLoop implements AutoCloseable {
         this.selector = Selector.open();
         this.thread = Thread.ofPlatform().name(name).daemon(true).unstarted(this::run);
         this.resolver = new DnsResolver(name);
-        
     }
 
     /** Starts an event loop that reports pauses longer than {@link #DEFAULT_PAUSE}. */
@@ -112,7 +110,8 @@ public final class EventLoop implements AutoCloseable {
     }
 
     /** Runs a machine without a {@link MachineObserver}; see {@link #start(Machine, Sockets, DriverSettings, Consumer, MachineObserver)}. */
-    public SocketDriver start(Machine machine, Sockets sockets, DriverSettings settings, Consumer<? super Event> listener) {
+    public SocketDriver start(
+            Machine machine, Sockets sockets, DriverSettings settings, Consumer<? super Event> listener) {
         return start(machine, sockets, settings, listener, MachineObserver.NONE);
     }
 
@@ -125,7 +124,11 @@ public final class EventLoop implements AutoCloseable {
      * @throws RejectedExecutionException if the event loop is closed
      */
     public SocketDriver start(
-            Machine machine, Sockets sockets, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+            Machine machine,
+            Sockets sockets,
+            DriverSettings settings,
+            Consumer<? super Event> listener,
+            MachineObserver observer) {
         CounterArray counters = new CounterArray();
         Executor executor = settings.listeners == null ? virtualThreads : settings.listeners;
         EventDispatcher mailbox = new EventDispatcher(this, settings, listener, executor, counters);
@@ -171,13 +174,9 @@ public final class EventLoop implements AutoCloseable {
         return open;
     }
 
-    
     boolean isLoopThread() {
         return Thread.currentThread() == thread;
     }
-
-
-
 
     /** Queues a task for the event loop. Returns false if it is closed. Thread-safe. */
     boolean submit(Runnable task) {
@@ -185,10 +184,9 @@ public final class EventLoop implements AutoCloseable {
         inbox.add(task);
         // The loop may have terminated since the first check, and would never run the task.
         if (!open && inbox.remove(task)) return false;
-        if (asleep.compareAndSet(true, false)) selector.wakeup(); return true;
+        if (asleep.compareAndSet(true, false)) selector.wakeup();
+        return true;
     }
-
-    
 
     void remove(SocketDriver driver) {
         submit(() -> drop(driver)); // a terminating loop stops all machines itself
@@ -209,7 +207,6 @@ public final class EventLoop implements AutoCloseable {
         virtualThreads.execute(task);
     }
 
-
     void resolve(MachineRunner runner, String driver, int port) {
         resolver.resolve(
                 runner.settings().name,
@@ -218,12 +215,10 @@ public final class EventLoop implements AutoCloseable {
                 found -> submit(() -> runner.deliver(new Input.Resolved(driver, port, found))));
     }
 
-
     SelectionKey register(SelectableChannel channel, int operations, LoopHandler target) throws IOException {
-        
+
         return channel.register(selector, operations, new Attachment(target));
     }
-
 
     /** Notes that a socket still has unread data after its batch. */
     void noteUnreadData() {
@@ -263,14 +258,20 @@ public final class EventLoop implements AutoCloseable {
         return System.currentTimeMillis();
     }
 
-private void run() {
-passStartNanos = nowNanos();
-try { while (open) pass(); } catch (IOException | RuntimeException | Error e) {
-RuntimeLog.LOG.error("{}: event loop crashed, stopping its {} nodes", name, drivers.size(), e); }
-open = false;
-try { shutDown(); } finally { ended.complete(null); }
-}
-
+    private void run() {
+        passStartNanos = nowNanos();
+        try {
+            while (open) pass();
+        } catch (IOException | RuntimeException | Error e) {
+            RuntimeLog.LOG.error("{}: event loop crashed, stopping its {} nodes", name, drivers.size(), e);
+        }
+        open = false;
+        try {
+            shutDown();
+        } finally {
+            ended.complete(null);
+        }
+    }
 
     private void pass() throws IOException {
         select();
@@ -284,19 +285,20 @@ try { shutDown(); } finally { ended.complete(null); }
         tick();
     }
 
-private void select() throws IOException {
-woken = false; socketsHaveMore = false;
-wakeNanos = deadlines.nextDeadlineNanos();
-enteredNanos = nowNanos();
-asleep.set(true); // before the inbox is checked, so that a concurrent submit wakes the selector
-long waitMillis = waitMillis();
-if (waitMillis == 0) selector.selectNow(this::onReady);
-else if (waitMillis < 0) selector.select(this::onReady);
-else selector.select(this::onReady, waitMillis);
-if (!woken) onWoken();
-detectPauses(); reportClosed();
-}
-
+    private void select() throws IOException {
+        woken = false;
+        socketsHaveMore = false;
+        wakeNanos = deadlines.nextDeadlineNanos();
+        enteredNanos = nowNanos();
+        asleep.set(true); // before the inbox is checked, so that a concurrent submit wakes the selector
+        long waitMillis = waitMillis();
+        if (waitMillis == 0) selector.selectNow(this::onReady);
+        else if (waitMillis < 0) selector.select(this::onReady);
+        else selector.select(this::onReady, waitMillis);
+        if (!woken) onWoken();
+        detectPauses();
+        reportClosed();
+    }
 
     private void reportClosed() {
         for (SocketDriver driver : closing) offload(driver::onClosed);
@@ -305,8 +307,7 @@ detectPauses(); reportClosed();
 
     /** Returns the select timeout: zero for a non-blocking select, negative for none. */
     private long waitMillis() {
-        if (!ready.isEmpty() || !deferred.isEmpty() || !closing.isEmpty() || !inbox.isEmpty() )
-            return 0;
+        if (!ready.isEmpty() || !deferred.isEmpty() || !closing.isEmpty() || !inbox.isEmpty()) return 0;
         if (wakeNanos == Long.MAX_VALUE) return -1;
         long nanos = wakeNanos - enteredNanos;
         return nanos <= 0 ? 0 : (nanos + 999_999) / 1_000_000; // rounded up, or the loop would spin before a deadline
@@ -363,7 +364,8 @@ detectPauses(); reportClosed();
     private void tick() {
         long now = nowNanos();
         long until = now + TICK_BUDGET_NANOS;
-        for (LoopHandler due; now < until && (due = deadlines.peekDue(now)) != null; now = nowNanos()) due.onDeadline(now);
+        for (LoopHandler due; now < until && (due = deadlines.peekDue(now)) != null; now = nowNanos())
+            due.onDeadline(now);
     }
 
     private void shutDown() {
@@ -376,8 +378,9 @@ detectPauses(); reportClosed();
         }
         // Run the remaining tasks, so that their futures fail instead of hanging.
         for (Runnable task; (task = inbox.poll()) != null; ) task.run();
-        for (SocketDriver driver : closing) driver.onClosed(); // synchronously, so that all drivers are closed when close() returns
-        
+        for (SocketDriver driver : closing)
+            driver.onClosed(); // synchronously, so that all drivers are closed when close() returns
+
         resolver.close();
         virtualThreads.shutdown();
     }

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime;
 
-import java.util.concurrent.CompletableFuture;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.DeadlineHeap;
@@ -17,6 +16,7 @@ import java.nio.channels.SelectionKey;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
@@ -171,16 +171,18 @@ final class MachineRunner implements LoopHandler {
         }
         long id = ++lastCommandId;
         if (future != null) pendingCommands.put(id, future);
-        
+
         deliver(new Input.CommandReceived(id, command));
-        
     }
 
-/** Completes a command's future off the event loop; {@code result} is an exception if the command failed. */
-private void complete(@Nullable CompletableFuture<Object> future, Object result) {
-if (future == null) return;
-loop.offload(() -> { if (result instanceof Throwable error) future.completeExceptionally(error); else future.complete(result); });
-}
+    /** Completes a command's future off the event loop; {@code result} is an exception if the command failed. */
+    private void complete(@Nullable CompletableFuture<Object> future, Object result) {
+        if (future == null) return;
+        loop.offload(() -> {
+            if (result instanceof Throwable error) future.completeExceptionally(error);
+            else future.complete(result);
+        });
+    }
 
     private void handle(Input input, long now) {
         Effects effects = loop.effects();
@@ -204,8 +206,7 @@ loop.offload(() -> { if (result instanceof Throwable error) future.completeExcep
     }
 
     private void onError(Input input, Throwable e) {
-        if (e instanceof IllegalArgumentException
-                && input instanceof Input.CommandReceived(long id, Command command)) {
+        if (e instanceof IllegalArgumentException && input instanceof Input.CommandReceived(long id, Command command)) {
             CompletableFuture<Object> future = pendingCommands.remove(id);
             if (future != null) {
                 complete(future, e);
@@ -232,8 +233,7 @@ loop.offload(() -> { if (result instanceof Throwable error) future.completeExcep
     private void perform(Effect effect) {
         switch (effect) {
             case Effect.SendDatagram(Address to, ByteBuffer packet) -> udp.send(to, packet);
-            case Effect.OpenStream(long stream, Address to, long timeoutNanos) ->
-                tcp.open(stream, to, timeoutNanos);
+            case Effect.OpenStream(long stream, Address to, long timeoutNanos) -> tcp.open(stream, to, timeoutNanos);
             // A missing connection has just failed; the machine gets that as its next input.
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
                 Connection connection = tcp.find(stream);
@@ -251,7 +251,8 @@ loop.offload(() -> { if (result instanceof Throwable error) future.completeExcep
                 if (observer.wants(event)) dispatcher.put(event);
             }
             case Effect.Complete(long id, Object result) -> complete(pendingCommands.remove(id), result);
-            case Effect.Reject(long id, String reason) -> complete(pendingCommands.remove(id), new RejectedException(reason));
+            case Effect.Reject(long id, String reason) ->
+                complete(pendingCommands.remove(id), new RejectedException(reason));
             case Effect.Resolve(String host, int port) -> loop.resolve(this, host, port);
         }
     }

@@ -33,7 +33,8 @@ public final class SocketBinding implements Binding, AutoCloseable {
         Sockets sockets = Sockets.bind(at);
         try {
             EventLoop configured = environment.loop();
-            return new SocketBinding(environment, sockets, configured == null ? EventLoopPool.DEFAULT.acquire() : configured);
+            return new SocketBinding(
+                    environment, sockets, configured == null ? EventLoopPool.DEFAULT.acquire() : configured);
         } catch (IOException e) {
             sockets.close();
             throw e;
@@ -77,7 +78,8 @@ public final class SocketBinding implements Binding, AutoCloseable {
     }
 
     @Override
-    public SocketDriver run(Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+    public SocketDriver run(
+            Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
         settings.holdEvents = true;
         SocketDriver driver = loop.start(machine, sockets, settings.filter(environment.filter()), listener, observer);
         released = true;

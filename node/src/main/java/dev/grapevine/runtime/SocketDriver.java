@@ -12,7 +12,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,13 @@ public final class SocketDriver implements Driver {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private final AtomicReference<@Nullable EventLoopPool> pool = new AtomicReference<>();
 
-    SocketDriver(EventLoop loop, MachineRunner runner, DriverSettings settings, CounterArray counters, Address address, ChangeNotifier signal) {
+    SocketDriver(
+            EventLoop loop,
+            MachineRunner runner,
+            DriverSettings settings,
+            CounterArray counters,
+            Address address,
+            ChangeNotifier signal) {
         this.loop = loop;
         this.runner = runner;
         this.settings = settings;
@@ -109,15 +114,14 @@ public final class SocketDriver implements Driver {
 
     @Override
     public CompletableFuture<Object> command(Command command) {
-        CompletableFuture<Object> result = new CompletableFuture<>(); if (!submit(() -> runner.command(command, result))) result.completeExceptionally(rejection()); return result;
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        if (!submit(() -> runner.command(command, result))) result.completeExceptionally(rejection());
+        return result;
     }
-
 
     private RejectedExecutionException rejection() {
         return new RejectedExecutionException(settings.name
-                + (isOpen()
-                        ? ": command queue is full (" + settings.maxQueuedCommands + " pending)"
-                        : " is closed"));
+                + (isOpen() ? ": command queue is full (" + settings.maxQueuedCommands + " pending)" : " is closed"));
     }
 
     @Override
@@ -162,7 +166,6 @@ public final class SocketDriver implements Driver {
     public Executor executor() {
         return task -> Thread.ofVirtual().name(name() + "-work").start(() -> run(task));
     }
-
 
     private void run(Runnable task) {
         try {

@@ -18,9 +18,10 @@ public record SocketEnvironment(
         @Nullable EventLoop loop,
         DatagramFilter filter,
         @Nullable Long randomSeed,
-        UnaryOperator<NodeSettings> settings) implements Environment {
-    static final ThreadLocal<Environment> CURRENT =
-            ThreadLocal.withInitial(() -> new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity()));
+        UnaryOperator<NodeSettings> settings)
+        implements Environment {
+    static final ThreadLocal<Environment> CURRENT = ThreadLocal.withInitial(
+            () -> new SocketEnvironment(null, DatagramFilter.NONE, null, UnaryOperator.identity()));
 
     /** Returns an environment whose nodes all run on this event loop. */
     public static SocketEnvironment on(EventLoop loop) {

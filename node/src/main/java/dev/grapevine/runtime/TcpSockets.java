@@ -97,7 +97,8 @@ final class TcpSockets implements LoopHandler {
     }
 
     void open(long id, Address to, long timeoutNanos) {
-        if (id <= 0 || connections.containsKey(id)) throw new IllegalStateException("stream " + id + ": id is already in use");
+        if (id <= 0 || connections.containsKey(id))
+            throw new IllegalStateException("stream " + id + ": id is already in use");
         runner.counters().add(Counter.TCP_CONNECTIONS_OPENED, 1);
         if (outbound >= runner.settings().maxOutboundStreams) {
             failOpen(id, CloseReason.OVERLOADED);

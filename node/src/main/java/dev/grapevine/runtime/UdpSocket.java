@@ -80,7 +80,8 @@ final class UdpSocket implements LoopHandler {
         try {
             return filter.passes(peer, outgoing);
         } catch (Throwable e) { // must not kill an event loop that other nodes share
-            RuntimeLog.LOG.error("{}: packet filter threw an exception; dropping the packet", runner.settings().name, e);
+            RuntimeLog.LOG.error(
+                    "{}: packet filter threw an exception; dropping the packet", runner.settings().name, e);
             return false;
         }
     }

@@ -58,7 +58,8 @@ final class LogFile implements AutoCloseable {
         try {
             for (Map.Entry<Key, byte @Nullable []> change : changes.entrySet()) {
                 byte[] value = change.getValue();
-                int kind = (value == null ? RecordCodec.REMOVE : RecordCodec.PUT) | (--remaining > 0 ? RecordCodec.MORE : 0);
+                int kind = (value == null ? RecordCodec.REMOVE : RecordCodec.PUT)
+                        | (--remaining > 0 ? RecordCodec.MORE : 0);
                 added += write(kind, change.getKey().bytes(), value);
             }
             flush();

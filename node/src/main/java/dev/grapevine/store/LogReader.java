@@ -77,7 +77,8 @@ final class LogReader {
         in.validEnd = in.offset;
         RecordCodec records = new RecordCodec(id);
         while (in.has(1)) in.next(records, sink);
-        if (in.snapshotEnd > 0) return new Extent(in.validEnd, in.snapshotEnd, in.offset - in.validEnd, in.corruptBytes);
+        if (in.snapshotEnd > 0)
+            return new Extent(in.validEnd, in.snapshotEnd, in.offset - in.validEnd, in.corruptBytes);
         // A file is renamed into place only after its snapshot is complete, so a missing end marker means corruption.
         deliver(in.unconfirmed, sink);
         deliver(in.batch, sink);

@@ -52,7 +52,8 @@ final class RecordCodec {
     }
 
     static byte[] fileHeader(long id) {
-        ByteBuffer header = ByteBuffer.allocate(FILE_HEADER_BYTES).putLong(MAGIC).putLong(id);
+        ByteBuffer header =
+                ByteBuffer.allocate(FILE_HEADER_BYTES).putLong(MAGIC).putLong(id);
         return header.putInt(checksum(header, 0, 16)).array();
     }
 
@@ -78,7 +79,8 @@ final class RecordCodec {
     /** @throws IllegalArgumentException if a key, or a key and its value together, are too long */
     static void check(byte[] key, byte @Nullable [] value) {
         if (key.length > MAX_KEY_BYTES || sizeBytes(key, value) - HEADER_BYTES > MAX_BODY_BYTES)
-            throw new IllegalArgumentException("record too large: key of " + key.length + " bytes, value of " + (value == null ? 0 : value.length) + " bytes");
+            throw new IllegalArgumentException("record too large: key of " + key.length + " bytes, value of "
+                    + (value == null ? 0 : value.length) + " bytes");
     }
 
     static int sizeBytes(byte[] key, byte @Nullable [] value) {

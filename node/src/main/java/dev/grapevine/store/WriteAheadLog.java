@@ -14,9 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +32,8 @@ public final class WriteAheadLog implements AutoCloseable {
     private static final long COMPACTION_STEP_BYTES = 1 << 18;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final Key CORRUPTION_MARKER = new Key(new byte[0]); // marks a corrupt log until the owner has repaired it
+    private static final Key CORRUPTION_MARKER =
+            new Key(new byte[0]); // marks a corrupt log until the owner has repaired it
 
     private final MapLog log;
     private final List<CompletableFuture<Void>> pendingFlushes = new ArrayList<>();
@@ -49,7 +48,7 @@ public final class WriteAheadLog implements AutoCloseable {
     private @Nullable IOException failure; // set until the disk recovers
     private boolean closed;
     // Used only by the writer thread:
-private long nextFsyncNanos = System.nanoTime(); // a previous process may not have fsynced
+    private long nextFsyncNanos = System.nanoTime(); // a previous process may not have fsynced
     private boolean isCompacting;
     private long nextCheckNanos = System.nanoTime(); // when the lock and file are next verified
     private boolean isUnchecked; // written since the last verification
@@ -101,7 +100,8 @@ private long nextFsyncNanos = System.nanoTime(); // a previous process may not h
         }
     }
 
-    static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<Key, byte[]> recovered) throws IOException {
+    static WriteAheadLog open(Disk disk, Duration fsyncInterval, long stepBytes, Map<Key, byte[]> recovered)
+            throws IOException {
         try {
             MapLog log = new MapLog(disk, stepBytes);
             Recovery recovery = log.open(recovered);
@@ -116,14 +116,19 @@ private long nextFsyncNanos = System.nanoTime(); // a previous process may not h
                         MapLog.CORRUPT);
             }
             if (recovery.tornBytes() > 0)
-                LOG.info("{}: discarded a torn write of {} bytes at the end of {}", disk, recovery.tornBytes(), MapLog.LOG);
+                LOG.info(
+                        "{}: discarded a torn write of {} bytes at the end of {}",
+                        disk,
+                        recovery.tornBytes(),
+                        MapLog.LOG);
             if (!log.isUsable()) {
                 log.startCompaction(recovered.entrySet().stream()
                         .map(record -> new StorageRecord(record.getKey().bytes(), record.getValue()))
                         .iterator());
                 while (!log.compactStep()) {}
             }
-            WriteAheadLog opened = new WriteAheadLog(log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null);
+            WriteAheadLog opened = new WriteAheadLog(
+                    log, fsyncInterval.toNanos(), disk.toString(), recovered.remove(CORRUPTION_MARKER) == null);
             opened.writer.start();
             return opened;
         } catch (IOException | RuntimeException | Error error) {
@@ -180,11 +185,14 @@ private long nextFsyncNanos = System.nanoTime(); // a previous process may not h
         notifyAll();
     }
 
-/** Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. */
-public synchronized CompletableFuture<Void> flush() {
-if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
-CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(flush); notifyAll(); return flush; }
-
+    /** Returns a future that completes when all earlier changes are fsynced, or fails on a disk error. */
+    public synchronized CompletableFuture<Void> flush() {
+        if (closed) return CompletableFuture.failedFuture(new IOException(location + " is closed"));
+        CompletableFuture<Void> flush = new CompletableFuture<>();
+        pending.flushes.add(flush);
+        notifyAll();
+        return flush;
+    }
 
     // ---- writer thread ----
 
@@ -211,11 +219,9 @@ CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(f
         return isUnchecked ? Math.min(nextFsyncNanos, nextCheckNanos) : nextFsyncNanos;
     }
 
-
-
     private synchronized Batch take() {
         Batch next = pending;
-        
+
         next.isLast = closed;
         pending = new Batch();
         return next;
@@ -225,7 +231,7 @@ CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(f
     private boolean writeBatch() {
         Batch next = take();
         long fsyncAt = nextFsyncNanos;
-        
+
         pendingFlushes.addAll(next.flushes);
         try {
             if (System.nanoTime() - nextCheckNanos >= 0) {
@@ -236,7 +242,7 @@ CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(f
             if (next.snapshot != null) log.startCompaction(next.snapshot);
             log.append(next.changes);
             if (fsyncAt == Long.MAX_VALUE && !next.changes.isEmpty()) fsyncAt = System.nanoTime() + fsyncIntervalNanos;
-            boolean isDue =  !pendingFlushes.isEmpty() || next.isLast || System.nanoTime() - fsyncAt >= 0;
+            boolean isDue = !pendingFlushes.isEmpty() || next.isLast || System.nanoTime() - fsyncAt >= 0;
             if (fsyncAt != Long.MAX_VALUE && isDue) {
                 log.fsync();
                 fsyncAt = Long.MAX_VALUE;
@@ -275,7 +281,7 @@ CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(f
     @SuppressWarnings("WaitNotInLoop") // the callers loop
     private boolean await(long untilNanos) {
         long nanos = untilNanos == Long.MAX_VALUE ? Long.MAX_VALUE : untilNanos - System.nanoTime();
-        
+
         try {
             TimeUnit.NANOSECONDS.timedWait(this, nanos); // returns at once if nanos <= 0
         } catch (InterruptedException e) {
@@ -305,7 +311,11 @@ CompletableFuture<Void> flush = new CompletableFuture<>(); pending.flushes.add(f
 
     private static void complete(List<CompletableFuture<Void>> pendingFlushes, @Nullable IOException error) {
         // On other threads, since dependent stages may block.
-for (CompletableFuture<Void> flush : pendingFlushes) Thread.startVirtualThread(() -> { if (error == null) flush.complete(null); else flush.completeExceptionally(error); });
+        for (CompletableFuture<Void> flush : pendingFlushes)
+            Thread.startVirtualThread(() -> {
+                if (error == null) flush.complete(null);
+                else flush.completeExceptionally(error);
+            });
         pendingFlushes.clear();
     }
 

@@ -62,7 +62,8 @@ class LoopTest {
         return loop.start(toy, Sockets.bind(Address.loopback(0)), settings, DEAF);
     }
 
-    private static Object perform(SocketDriver host, Effect... effects) throws InterruptedException, ExecutionException {
+    private static Object perform(SocketDriver host, Effect... effects)
+            throws InterruptedException, ExecutionException {
         return host.command(new Toy.Do(List.of(effects), 0)).get();
     }
 
@@ -113,8 +114,6 @@ class LoopTest {
         while (all.size() < 7) all.add(order.take());
         assertThat(all).containsExactly("sent", "sent", "sent", "read", "sent", "read", "read");
     }
-
-
 
     @Test
     void theWallClockComesBeforeTheFirstTick() throws Exception {
@@ -423,7 +422,6 @@ class LoopTest {
         assertThat(events.poll(10, TimeUnit.SECONDS)).isEqualTo(new RuntimeEvent.EventsLost(7));
         assertThat(host.count(Counter.EVENTS_LOST)).isEqualTo(7);
     }
-
 
     @Test
     void tooManyWaitingCommandsAreRefused() throws Exception {

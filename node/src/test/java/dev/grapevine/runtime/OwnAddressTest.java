@@ -27,7 +27,8 @@ class OwnAddressTest {
         List<AddressSelector> all = new ArrayList<>();
         for (String each : addresses.split(" ")) {
             String[] parts = each.replace(">", "").split("/");
-            all.add(new AddressSelector(InetAddress.getByName(parts[0]), Integer.parseInt(parts[1]), each.startsWith(">")));
+            all.add(new AddressSelector(
+                    InetAddress.getByName(parts[0]), Integer.parseInt(parts[1]), each.startsWith(">")));
         }
         AddressSelector best = AddressSelector.best(all);
         assertThat(best == null ? null : best.ip().getHostAddress()).isEqualTo(chosen);

@@ -15,7 +15,8 @@ class OwnNameTest {
         String loopback = NetworkInterface.getByInetAddress(InetAddress.getByName("127.0.0.1"))
                 .getName();
         assertThat(AdvertisedHost.find(loopback, 7946).address()).isEqualTo(Address.loopback(7946));
-        assertThat(AdvertisedHost.find("localhost", 7946).address().isLoopback()).isTrue();
+        assertThat(AdvertisedHost.find("localhost", 7946).address().isLoopback())
+                .isTrue();
         assertThatThrownBy(() -> AdvertisedHost.find("no-such-host.invalid", 7946))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no known host");

@@ -79,17 +79,20 @@ class DurableLogTest {
         assertThat(Files.size(directory.resolve("entries/log"))).isLessThan(15_000);
     }
 
-@Test
-void changesBeforeAFlushShareOneFsync() throws Exception {
-TornDisk disk = new TornDisk(new SplittableRandom(3));
-try (StoredMap map = new StoredMap(disk, 10_000)) {
-map.put(bytes("a"), bytes("1")); map.flush().get(10, TimeUnit.SECONDS); disk.forces.drainPermits();
+    @Test
+    void changesBeforeAFlushShareOneFsync() throws Exception {
+        TornDisk disk = new TornDisk(new SplittableRandom(3));
+        try (StoredMap map = new StoredMap(disk, 10_000)) {
+            map.put(bytes("a"), bytes("1"));
+            map.flush().get(10, TimeUnit.SECONDS);
+            disk.forces.drainPermits();
 
-for (int i = 0; i < 100; i++) map.put(bytes("k" + i), bytes("3"));
-map.flush().get(10, TimeUnit.SECONDS);
+            for (int i = 0; i < 100; i++) map.put(bytes("k" + i), bytes("3"));
+            map.flush().get(10, TimeUnit.SECONDS);
 
-assertThat(disk.forces.availablePermits()).isEqualTo(1);
-} }
+            assertThat(disk.forces.availablePermits()).isEqualTo(1);
+        }
+    }
 
     @Test
     void aFailingDiskIsTriedAgainAndNoEntryIsLost() throws Exception {

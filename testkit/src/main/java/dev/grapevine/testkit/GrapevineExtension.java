@@ -127,7 +127,8 @@ public final class GrapevineExtension implements TestTemplateInvocationContextPr
                     .append(" faults");
             if (!smallest.without().isEmpty())
                 text.append(" (of ").append(found.faults().size()).append(')');
-            if (found.attempts() > 0) text.append(", after ").append(found.attempts()).append(" shrink attempts");
+            if (found.attempts() > 0)
+                text.append(", after ").append(found.attempts()).append(" shrink attempts");
             for (int i = 0; i < found.faults().size(); i++)
                 if (!smallest.without().contains(i))
                     text.append("\n  ").append(found.faults().get(i));

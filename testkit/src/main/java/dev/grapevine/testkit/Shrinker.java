@@ -71,8 +71,9 @@ final class Shrinker {
         if (attempts >= MAX_ATTEMPTS || System.nanoTime() - startNanos > TIMEOUT_NANOS) return false;
         attempts++;
         Throwable thrown = runner.run(trial);
-        if (thrown == null || thrown.getClass() != failure.getClass() || !Objects.equals(failingLine(thrown), failingLine(failure)))
-            return false;
+        if (thrown == null
+                || thrown.getClass() != failure.getClass()
+                || !Objects.equals(failingLine(thrown), failingLine(failure))) return false;
         smallest = trial;
         failure = thrown;
         faults = List.copyOf(runner.faults());

@@ -1,7 +1,6 @@
 package dev.grapevine.testkit;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.sim.Cut;
@@ -222,7 +221,8 @@ public final class SimulatedCluster implements AutoCloseable {
      */
     public void eventually(String description, Duration within, BooleanSupplier condition) {
         if (!runUntil(condition, within))
-            throw new AssertionError("timed out after " + within.toMillis() + " ms: " + description + "\n" + describe());
+            throw new AssertionError(
+                    "timed out after " + within.toMillis() + " ms: " + description + "\n" + describe());
     }
 
     /**

@@ -7,8 +7,8 @@ import dev.grapevine.core.Machine;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.runtime.Counter;
 import dev.grapevine.runtime.Driver;
-import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.runtime.MachineObserver;
+import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Reply;
 import dev.grapevine.sim.Simulation;
@@ -118,7 +118,8 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
         pending.add(future);
         Reply reply = simulation.command(host, command);
         // Deferred, since dependent stages may send commands while the machine is still handling this one.
-        reply.whenDone(() -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
+        reply.whenDone(
+                () -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
         return future;
     }
 
@@ -149,7 +150,8 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
     public <T> CompletableFuture<T> adopt(CompletableFuture<T> external) {
         time.check();
         CompletableFuture<T> wrapped = new VirtualFuture<>(time);
-        external.handle((result, error) -> error == null ? wrapped.complete(result) : wrapped.completeExceptionally(error))
+        external.handle((result, error) ->
+                        error == null ? wrapped.complete(result) : wrapped.completeExceptionally(error))
                 .join();
         return wrapped;
     }

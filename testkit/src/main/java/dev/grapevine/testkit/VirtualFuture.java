@@ -56,7 +56,8 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
     }
 
     private CompletableFuture<T> schedule(long timeout, TimeUnit unit, Runnable action) {
-        if (!isDone()) time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a dependent stage of a future", action);
+        if (!isDone())
+            time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a dependent stage of a future", action);
         return this;
     }
 }

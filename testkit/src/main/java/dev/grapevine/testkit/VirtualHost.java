@@ -3,11 +3,11 @@ package dev.grapevine.testkit;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
+import dev.grapevine.runtime.Binding;
 import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.DriverSettings;
-import dev.grapevine.runtime.Binding;
-import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
@@ -88,7 +88,8 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     }
 
     @Override
-    public Driver run(Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
+    public Driver run(
+            Machine machine, DriverSettings settings, Consumer<? super Event> listener, MachineObserver observer) {
         VirtualDriver created = new VirtualDriver(simulation, time, host, settings.name(), machine, listener, observer);
         driver = created;
         simulation.restart(host);

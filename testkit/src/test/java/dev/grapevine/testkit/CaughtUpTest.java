@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 class CaughtUpTest {
     @GrapevineTest(nodes = 6, seeds = 4)
     void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
-        for (int i = 0; i < 2000; i++) cluster.node(i % 6).state().lwwMap("config").put("key-" + i, "value " + i);
+        for (int i = 0; i < 2000; i++)
+            cluster.node(i % 6).state().lwwMap("config").put("key-" + i, "value " + i);
         cluster.node(1).state().lwwMap("config").put("large", "x".repeat(300_000));
         cluster.node(2).gossip("a rumor");
         cluster.node(3).topic("orders").publish("a message");
@@ -28,7 +29,8 @@ class CaughtUpTest {
         cluster.runFor(Duration.ofSeconds(3));
         assertThat(caughtUp).isNotDone();
         split.heal();
-        for (int i = 0; i < 100; i++) cluster.node(i % 6).state().lwwMap("config").put("later-" + i, "value");
+        for (int i = 0; i < 100; i++)
+            cluster.node(i % 6).state().lwwMap("config").put("later-" + i, "value");
 
         cluster.await(caughtUp);
         for (int i = 0; i < 2000; i++)

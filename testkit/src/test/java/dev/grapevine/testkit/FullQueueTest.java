@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
-import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Binding;
+import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.Environment;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -86,6 +86,7 @@ class FullQueueTest {
         assertThatThrownBy(() -> node.rpc().onRequest("h", call -> {})).isInstanceOf(RejectedExecutionException.class);
         isFull = false;
         node.rpc().onRequest("h", call -> call.respond("here"));
-        assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString()).isEqualTo("here");
+        assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString())
+                .isEqualTo("here");
     }
 }

@@ -93,7 +93,8 @@ class HandOverTest {
             cluster.runFor(Duration.ofSeconds(3));
             story.add("handled");
         });
-        assertThat(cluster.node(1).rpc().requestOwner("r", key, "").join().member()).isEqualTo("node-0");
+        assertThat(cluster.node(1).rpc().requestOwner("r", key, "").join().member())
+                .isEqualTo("node-0");
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(story).containsExactly("handled", "gained");
         assertThat(cluster.node(1).member("node-0").orElseThrow().status()).isEqualTo(Status.LEFT);

@@ -99,7 +99,8 @@ class RingHuntTest {
             if (asker.name().equals("node-" + asleep)) return;
             String text = "question " + ++questions;
             Duration asked = cluster.now();
-            asker.rpc().requestOwner("keys", KEYS.get(cluster.random().nextInt(KEYS.size())), text)
+            asker.rpc()
+                    .requestOwner("keys", KEYS.get(cluster.random().nextInt(KEYS.size())), text)
                     .thenAccept(answer -> {
                         String[] parts = answer.asString().split("\\|", 2);
                         boolean tooOld = lives.values().stream()

@@ -3,9 +3,9 @@ package dev.grapevine.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.RpcException;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Ring;
+import dev.grapevine.RpcException;
 import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,7 +128,8 @@ class RingTest {
                                 && !List.of("node-0", "node-1")
                                         .contains(ownersOf(cluster, key).getFirst())));
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
-        assertThatThrownBy(() -> cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
+        assertThatThrownBy(() ->
+                        cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
                 .hasMessageContaining("nobody owns");
         assertThat(ring(cluster.node(0)).configWarning())
                 .contains("the ring jobs has no owners: 3 members must take part, and this node sees 2");
@@ -162,15 +163,19 @@ class RingTest {
     void aKeyIsAskedOfItsOwnerAlsoWhenThatChanges(SimulatedCluster cluster) {
         cluster.deploy(node -> {
             ring(node);
-            return node.rpc().onRequest(
-                    "jobs", call -> call.respond(node.name() + " for " + call.key() + call.asString() + call.sender()));
+            return node.rpc()
+                    .onRequest(
+                            "jobs",
+                            call -> call.respond(node.name() + " for " + call.key() + call.asString() + call.sender()));
         });
         awaitOwned(cluster);
         String owner = ring(cluster.node(0)).owner("a").orElseThrow();
-        assertThat(cluster.node(0).rpc().requestOwner("jobs", "a", "/x/").join().asString()).isEqualTo(owner + " for a/x/node-0");
+        assertThat(cluster.node(0).rpc().requestOwner("jobs", "a", "/x/").join().asString())
+                .isEqualTo(owner + " for a/x/node-0");
         int asker = owner.equals("node-0") ? 1 : 0;
         cluster.crash(Integer.parseInt(owner.substring(5)));
-        String next = cluster.node(asker).rpc().requestOwner("jobs", "a", "").join().member();
+        String next =
+                cluster.node(asker).rpc().requestOwner("jobs", "a", "").join().member();
         assertThat(next).isNotEqualTo(owner);
         assertThat(ownersOf(cluster, "a")).containsExactly(next);
     }
@@ -180,16 +185,21 @@ class RingTest {
         cluster.deploy(node -> node.rpc().onRequest("bad", call -> {
             throw new IllegalArgumentException("no such fruit");
         }));
-        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-1", "bad", "").join())
+        assertThatThrownBy(
+                        () -> cluster.node(0).rpc().request("node-1", "bad", "").join())
                 .cause()
                 .isInstanceOf(RpcException.class)
                 .hasMessage("node-1 could not handle the call: bad: java.lang.IllegalArgumentException: no such fruit");
-        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-7", "bad", "").join())
+        assertThatThrownBy(
+                        () -> cluster.node(0).rpc().request("node-7", "bad", "").join())
                 .hasMessageContaining("no member is called node-7");
-        assertThatThrownBy(() ->
-                        cluster.node(0).rpc().requestOwner("bad", "k".repeat(2_000), "").join())
+        assertThatThrownBy(() -> cluster.node(0)
+                        .rpc()
+                        .requestOwner("bad", "k".repeat(2_000), "")
+                        .join())
                 .hasMessageContaining("a key has up to 1024 bytes of UTF-8, not 2000");
-        assertThatThrownBy(() -> cluster.node(0).rpc().request("node-1", "none", "").join())
+        assertThatThrownBy(() ->
+                        cluster.node(0).rpc().request("node-1", "none", "").join())
                 .cause()
                 .hasMessage("node-1 has no such handler: none");
     }

@@ -57,11 +57,14 @@ class ServicesTest {
         cluster.runFor(Duration.ofSeconds(10));
         ServiceRegistry later = joined.services();
         cluster.runFor(Duration.ofSeconds(5));
-        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry each : List.of(atOnce, later))
+            assertThat(each.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(60));
-        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry each : List.of(atOnce, later))
+            assertThat(each.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(20));
-        for (ServiceRegistry each : List.of(atOnce, later)) assertThat(each.names()).isEmpty();
+        for (ServiceRegistry each : List.of(atOnce, later))
+            assertThat(each.names()).isEmpty();
     }
 
     @Test
@@ -105,7 +108,8 @@ class ServicesTest {
     @Test
     void aServiceOfAnEarlierProcessEndsUnlessThePresentOneOffersItToo(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
-            cluster.settings(number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
+            cluster.settings(
+                    number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
             cluster.awaitJoined();
             for (String name : List.of("web", "old")) cluster.node(1).services().register(Service.named(name));
             cluster.node(1).state().nodeState().put("role", "db");

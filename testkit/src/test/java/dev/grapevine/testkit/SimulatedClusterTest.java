@@ -1,14 +1,12 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.Response;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.ClusterTimeoutException;
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
-import dev.grapevine.Query;
 import dev.grapevine.ReplicationResult;
+import dev.grapevine.Response;
 import dev.grapevine.Topic;
 import dev.grapevine.core.RejectedException;
 import dev.grapevine.membership.Member;
@@ -110,7 +108,8 @@ class SimulatedClusterTest {
     void everythingThatANodeOffersIsThere(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
         Grapevine b = cluster.node(4);
-        ReplicationResult seen = a.state().lwwMap("config")
+        ReplicationResult seen = a.state()
+                .lwwMap("config")
                 .put("mode", "blue")
                 .join()
                 .replicatedToAll()
@@ -152,7 +151,8 @@ class SimulatedClusterTest {
 
     private static long hashOfARun(long seed) {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, seed)) {
-            cluster.deploy(node -> node.onRumor(rumor -> node.state().lwwMap("echo")
+            cluster.deploy(node -> node.onRumor(rumor -> node.state()
+                    .lwwMap("echo")
                     .put(node.name(), rumor.bytes())
                     .join()
                     .replicatedToQuorum()
@@ -203,7 +203,8 @@ class SimulatedClusterTest {
             node.onRumor(rumor -> {
                 // Each node waits for all others, whose listeners wait as well.
                 node.state().lwwMap("ready").put(node.name(), "yes").join();
-                node.awaitMembers(members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), SOON);
+                node.awaitMembers(
+                        members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), SOON);
                 done.add(node.name());
             });
         }
@@ -250,7 +251,8 @@ class SimulatedClusterTest {
                 .hasMessageContaining("within an hour of virtual time");
         CompletableFuture<?> asked =
                 a.query("slow").timeout(Duration.ofMinutes(30)).send();
-        a.onQuery(question -> a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // outlives a's process
+        a.onQuery(question ->
+                a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // outlives a's process
         cluster.after(Duration.ofMillis(100), () -> cluster.crash(0));
         assertThatThrownBy(asked::join)
                 .isInstanceOf(CompletionException.class)
@@ -325,10 +327,12 @@ class SimulatedClusterTest {
     @Test
     void filesOutliveARestartOfAll(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
-            cluster.settings(number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
+            cluster.settings(
+                    number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
             cluster.awaitJoined();
             cluster.node(1)
-                    .state().lwwMap("config")
+                    .state()
+                    .lwwMap("config")
                     .put("mode", "blue")
                     .join()
                     .replicatedToAll()
@@ -337,12 +341,17 @@ class SimulatedClusterTest {
             for (Grapevine node : cluster.nodes()) node.state().flush().join();
             for (int i = 0; i < 3; i++) cluster.crash(i);
             for (int i = 0; i < 3; i++) cluster.start(i);
-            assertThat(cluster.node(0).state().lwwMap("config").getString("mode")).contains("blue");
+            assertThat(cluster.node(0).state().lwwMap("config").getString("mode"))
+                    .contains("blue");
             cluster.awaitJoined();
             cluster.eventually(
                     "its fact is back",
                     SOON,
-                    () -> cluster.node(0).state().nodeState().getString("shop-2", "role").isPresent());
+                    () -> cluster.node(0)
+                            .state()
+                            .nodeState()
+                            .getString("shop-2", "role")
+                            .isPresent());
         }
     }
 

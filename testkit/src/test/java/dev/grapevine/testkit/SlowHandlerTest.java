@@ -13,7 +13,8 @@ class SlowHandlerTest {
         cluster.node(1).rpc().onRequest("slow", call -> cluster.runFor(Duration.ofSeconds(1)));
         for (int i = 0; i < 100; i++) cluster.node(0).rpc().request("node-1", "slow", "");
         cluster.runFor(Duration.ofSeconds(6));
-        assertThat(cluster.node(0).rpc().request("node-1", "slow", "").join().member()).isEqualTo("node-1");
+        assertThat(cluster.node(0).rpc().request("node-1", "slow", "").join().member())
+                .isEqualTo("node-1");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
@@ -22,8 +23,9 @@ class SlowHandlerTest {
         node.rpc().onRequest("slow", call -> cluster.runFor(Duration.ofSeconds(20)));
         node.rpc().request("node-0", "slow", "", Duration.ofSeconds(21)).join();
         node.rpc().requestOwner("slow", "key", "", Duration.ofSeconds(21)).join();
-        assertThatThrownBy(() ->
-                        node.rpc().request("node-0", "slow", "", Duration.ofSeconds(19)).join())
+        assertThatThrownBy(() -> node.rpc()
+                        .request("node-0", "slow", "", Duration.ofSeconds(19))
+                        .join())
                 .hasMessageContaining("did not answer in time");
     }
 
@@ -36,6 +38,7 @@ class SlowHandlerTest {
             node.rpc().request("node-0", "hang", large);
             cluster.runFor(Duration.ofSeconds(7));
         }
-        assertThatThrownBy(() -> node.rpc().request("node-0", "hang", large).join()).hasMessageContaining("node-0 is busy");
+        assertThatThrownBy(() -> node.rpc().request("node-0", "hang", large).join())
+                .hasMessageContaining("node-0 is busy");
     }
 }

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.demo;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.DatagramFilter;
 import dev.grapevine.runtime.EventLoop;
@@ -39,7 +38,8 @@ final class Cluster implements AutoCloseable {
 
     /** The settings of the next node, which joins through the first. */
     Grapevine.Builder next() {
-        Grapevine.Builder builder = Grapevine.builder("node-" + byAddress.size()).cluster("demo");
+        Grapevine.Builder builder =
+                Grapevine.builder("node-" + byAddress.size()).cluster("demo");
         if (first != null) builder.seeds(first.toString());
         return builder;
     }

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.demo;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;

@@ -1,7 +1,6 @@
 package dev.grapevine.cli.demo;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.MultiValueMap;
 import dev.grapevine.WriteResult;
 import dev.grapevine.cli.output.Numbers;
@@ -202,18 +201,25 @@ public final class StateDemo implements Callable<Integer> {
     private double awaitSeen() throws InterruptedException {
         long began = System.nanoTime();
         try {
-            WriteResult last = nodes.getFirst().state().lwwMap("config").put("mode", "done").join();
+            WriteResult last = nodes.getFirst()
+                    .state()
+                    .lwwMap("config")
+                    .put("mode", "done")
+                    .join();
             last.replicatedToAll().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException failed) {
             return -1;
         }
         boolean seen = nodes.stream()
-                .allMatch(node -> node.state().lwwMap("config").getString("mode").equals(Optional.of("done")));
+                .allMatch(
+                        node -> node.state().lwwMap("config").getString("mode").equals(Optional.of("done")));
         return seen ? millisSince(began) : -1;
     }
 
     private long bytes() {
-        return nodes.stream().mapToLong(node -> node.state().status().sentBytes()).sum();
+        return nodes.stream()
+                .mapToLong(node -> node.state().status().sentBytes())
+                .sum();
     }
 
     private static double millisSince(long nanos) {

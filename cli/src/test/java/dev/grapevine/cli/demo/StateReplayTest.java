@@ -51,7 +51,10 @@ class StateReplayTest {
                     .record(directory.resolve("rec"))
                     .start()) {
                 node.state().counter("visits").add(1).get(10, TimeUnit.SECONDS);
-                node.state().multiValueMap("carts").put("alice", "large ".repeat(1000)).get(10, TimeUnit.SECONDS);
+                node.state()
+                        .multiValueMap("carts")
+                        .put("alice", "large ".repeat(1000))
+                        .get(10, TimeUnit.SECONDS);
                 assertThat(node.state().counter("visits").value()).isEqualTo(life + 1L);
             }
         }

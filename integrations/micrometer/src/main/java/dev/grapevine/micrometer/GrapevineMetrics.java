@@ -94,7 +94,9 @@ public final class GrapevineMetrics implements MeterBinder {
     }
 
     private static double lagNanos(Grapevine node) {
-        return node.isClosed() ? Double.NaN : node.state().status().convergence().lagNanos();
+        return node.isClosed()
+                ? Double.NaN
+                : node.state().status().convergence().lagNanos();
     }
 
     /** One reading of the node serves all meters of a scrape. */

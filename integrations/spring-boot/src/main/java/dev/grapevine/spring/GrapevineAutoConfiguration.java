@@ -1,7 +1,6 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -6,9 +6,9 @@ import dev.grapevine.cassandra.MemberMachine;
 import dev.grapevine.cassandra.MemberSettings;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Machine;
-import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
@@ -35,7 +35,10 @@ class CassandraTlsTest {
         Machine member =
                 new MemberMachine(MemberSettings.of("gvtest", sockets.address(), List.of()), new SplittableRandom(1));
         SocketDriver host = loop.start(
-                tls == null ? member : new TlsMachine(member, tls), sockets, DriverSettings.named("member"), event -> {});
+                tls == null ? member : new TlsMachine(member, tls),
+                sockets,
+                DriverSettings.named("member"),
+                event -> {});
         return host.address();
     }
 

@@ -23,7 +23,11 @@ final class GrapevineCaller implements Caller {
 
     @Override
     public byte[] ask(int from, int to, byte[] question) {
-        return nodes.get(from).rpc().request("member-" + to, "echo", question).join().bytes();
+        return nodes.get(from)
+                .rpc()
+                .request("member-" + to, "echo", question)
+                .join()
+                .bytes();
     }
 
     @Override

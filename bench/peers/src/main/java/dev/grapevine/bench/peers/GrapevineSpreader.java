@@ -1,9 +1,8 @@
 package dev.grapevine.bench.peers;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Grapevine;
-import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.SocketEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;

@@ -31,7 +31,10 @@ public class FlagsApplication {
     /** Reads a flag from this instance's own memory. */
     @GetMapping("/flags/{flag}")
     public String read(@PathVariable String flag) {
-        return node.state().lwwMap("flags").getString(flag).orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
+        return node.state()
+                .lwwMap("flags")
+                .getString(flag)
+                .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
     }
 
     /** The instances that are ready, as any of them sees them. */

@@ -11,9 +11,9 @@ import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
-import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.DriverSettings;
 import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -50,7 +50,8 @@ public final class BitcoinNode implements AutoCloseable {
 
     private BitcoinNode(EventLoop loop, Sockets sockets, BitcoinSettings settings) {
         this.loop = loop;
-        DriverSettings limits = DriverSettings.named("bitcoin-" + sockets.address().port())
+        DriverSettings limits = DriverSettings.named(
+                        "bitcoin-" + sockets.address().port())
                 .maxStreams(MOST_LINKS, MOST_LINKS)
                 .streamIdle(IDLE)
                 .maxBufferedBytes(BUFFERED_BYTES);
