@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import dev.grapevine.core.RejectedException;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryProtocol;
 import dev.grapevine.query.QueryReceived;
@@ -14,77 +13,67 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A question to many members, created by {@link Grapevine#query}. Immutable: each method returns a new object.
- *
+ * A scatter-gather request to many members, like a Serf query. Created by {@link Grapevine#query}. Immutable: each
+ * setter returns a new object.
  * <pre>{@code
- * node.onQuery("load", question -> question.answer(load()));      // on every node
+ * node.onQuery("load", request -> request.respond(load()));      // on every node
  *
- * for (Query.Answer answer : node.query("load").tag("role", "web").ask().join().answers())
- *     System.out.println(answer.member() + " " + answer.text());
+ * for (Response response : node.query("load").tag("role", "web").send().join().responses())
+ *     System.out.println(response.member() + " " + response.asString());
  * }</pre>
  */
 public final class Query {
-    /** The answer of one member. */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
-    public record Answer(String member, byte[] bytes) {
-        /** The bytes as UTF-8. */
-        public String text() {
-            return new String(bytes, StandardCharsets.UTF_8);
-        }
-
-        @Override
-        public String toString() {
-            return member + " answered " + bytes.length + " bytes";
-        }
-    }
 
     /**
-     * The results up to the deadline.
+     * The responses received before the deadline.
      *
-     * @param asked number of members asked
-     * @param acknowledged names of the members that received the question
+     * @param targets number of members that the query was addressed to
+     * @param acknowledged names of the members that acknowledged receiving it
      */
-    public record Result(int asked, List<String> acknowledged, List<Answer> answers) {}
+    public record Result(int targets, List<String> acknowledged, List<Response> responses) {}
 
-    /** A question to this node. Answer it at most once. */
-    public static final class Question {
-        private final QueryReceived asked;
+    /** An incoming query. Respond at most once. */
+    public static final class Request {
+        private final QueryReceived received;
         private final Driver driver;
 
-        Question(QueryReceived asked, Driver driver) {
-            this.asked = asked;
+        Request(QueryReceived asked, Driver driver) {
+            this.received = asked;
             this.driver = driver;
         }
 
-        /** The name of the member that asks. */
-        public String asker() {
-            return asked.sender();
+        /** Returns the name of the member that sent the query. */
+        public String sender() {
+            return received.sender();
         }
 
-        /** The name of the query. */
+        /** Returns the name of the query. */
         public String name() {
-            return asked.name();
+            return received.name();
         }
 
-        /** The payload of the question. */
+        /** Returns a copy of the payload. */
         public byte[] bytes() {
-            return asked.payload().clone();
+            return received.payload().clone();
         }
 
-        /** The payload as UTF-8. */
-        public String text() {
-            return new String(asked.payload(), StandardCharsets.UTF_8);
+        /** Returns the payload decoded as UTF-8. */
+        public String asString() {
+            return new String(received.payload(), StandardCharsets.UTF_8);
         }
 
-        /** Answers with up to 1024 bytes. Fails with {@link RejectedException} if the answer is too late or too long. */
-        public CompletableFuture<Void> answer(byte[] bytes) {
-            return driver.command(new QueryCommand.Respond(asked.sender(), asked.id(), bytes.clone()))
-                    .thenAccept(done -> {});
+        /**
+         * Sends a response of up to 1024 bytes. Fails with {@link dev.grapevine.core.RejectedException} if it is too large or past the
+         * deadline.
+         */
+        public CompletableFuture<Void> respond(byte[] bytes) {
+            return driver.command(new QueryCommand.Respond(received.sender(), received.id(), bytes.clone()))
+                    .thenAccept(result -> {});
         }
 
-        /** Answers with a text. */
-        public CompletableFuture<Void> answer(String text) {
-            return answer(text.getBytes(StandardCharsets.UTF_8));
+        /** Sends a UTF-8 string as the response. */
+        public CompletableFuture<Void> respond(String text) {
+            return respond(text.getBytes(StandardCharsets.UTF_8));
         }
     }
 
@@ -102,42 +91,42 @@ public final class Query {
         this.timeout = timeout;
     }
 
-    /** Adds a payload of up to 1024 bytes to the question. */
+    /** Returns this query with a payload of up to 1024 bytes. */
     public Query with(byte[] bytes) {
         return new Query(driver, name, bytes.clone(), tags, timeout);
     }
 
-    /** Adds a text to the question. */
+    /** Returns this query with a UTF-8 string as its payload. */
     public Query with(String text) {
         return new Query(driver, name, text.getBytes(StandardCharsets.UTF_8), tags, timeout);
     }
 
-    /** Asks only members whose tag {@code key} has this value. */
+    /** Returns this query restricted to members whose tag {@code key} has this value. */
     public Query tag(String key, String value) {
-        Map<String, String> more = new LinkedHashMap<>(tags);
-        more.put(key, value);
-        return new Query(driver, name, payload, more, timeout);
+        Map<String, String> filter = new LinkedHashMap<>(tags);
+        filter.put(key, value);
+        return new Query(driver, name, payload, filter, timeout);
     }
 
-    /** How long to wait for answers, up to an hour; the default depends on the size of the cluster. */
+    /** Returns this query with a timeout of up to an hour; the default depends on the cluster size. */
     public Query timeout(Duration timeout) {
         return new Query(driver, name, payload, tags, timeout);
     }
 
     /**
-     * Sends the question.
+     * Sends the query.
      *
-     * @return the results, once all members have answered or the deadline has passed. Fails with {@link
-     *     RejectedException} if the question exceeds a limit or too many queries are running
+     * @return completes when all members have responded or the deadline has passed. Fails with {@link dev.grapevine.core.RejectedException}
+     *     if the query exceeds a limit or too many queries are in flight
      */
-    public CompletableFuture<Result> ask() {
+    public CompletableFuture<Result> send() {
         return driver.command(new QueryCommand.Start(name, payload, tags, timeout.toNanos()))
-                .thenApply(answer -> {
-                    QueryProtocol.Result result = (QueryProtocol.Result) answer;
-                    List<Answer> answers = new ArrayList<>();
-                    for (QueryProtocol.MemberResponse each : result.responses())
-                        answers.add(new Answer(each.member(), each.payload()));
-                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(answers));
+                .thenApply(reply -> {
+                    QueryProtocol.Result result = (QueryProtocol.Result) reply;
+                    List<Response> responses = new ArrayList<>();
+                    for (QueryProtocol.MemberResponse response : result.responses())
+                        responses.add(new Response(response.member(), response.payload()));
+                    return new Result(result.recipients(), result.acknowledged(), List.copyOf(responses));
                 });
     }
 }

@@ -5,7 +5,7 @@ import static dev.grapevine.agent.http.Json.object;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
-import dev.grapevine.Services.Instance;
+import dev.grapevine.ServiceRegistry.Instance;
 import dev.grapevine.agent.Registration.CheckSpec;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.HttpException;
@@ -128,7 +128,7 @@ final class ConsulApi implements ApiServer.Part {
                                 Version.current()),
                 "Member", member(self),
                 "Meta", self.tags().asMap(),
-                "Stats", object("grapevine", node.counters()));
+                "Stats", object("grapevine", node.metrics()));
     }
 
     private static Map<String, Object> member(Member member) {
@@ -239,7 +239,7 @@ final class ConsulApi implements ApiServer.Part {
                 catalog.member(name).orElseThrow(() -> new HttpException(404, "there is no member '" + name + "'"));
         if (member.isLive())
             throw new HttpException(409, name + " is alive: stop it, or remove its services at its own agent");
-        return member.status() == Status.LEFT ? Response.EMPTY : done(node.forget(name));
+        return member.status() == Status.LEFT ? Response.EMPTY : done(node.forceLeave(name));
     }
 
     private static Response done(CompletableFuture<Void> command) {

@@ -25,7 +25,7 @@ class FeatureFlagsTest {
         flags.on(cluster.node(0))
                 .set("dark-mode", true)
                 .join()
-                .awaitSeenByEveryone()
+                .replicatedToAll()
                 .join();
         assertThat(cluster.up()).allMatch(node -> flags.on(node).isOn("dark-mode"));
         cluster.start(4);
@@ -59,18 +59,14 @@ class FeatureFlagsTest {
 
     @Test
     void theSameCodeRunsOnRealSockets() {
-        try (Grapevine a = Grapevine.named("a").profile(Profile.LOCAL).start();
-                Grapevine b = Grapevine.named("b")
+        try (Grapevine a = Grapevine.builder("a").profile(Profile.LOCAL).start();
+                Grapevine b = Grapevine.builder("b")
                         .profile(Profile.LOCAL)
                         .seeds("127.0.0.1:" + a.port())
                         .start()) {
             b.awaitMembers(2, SOON);
             a.awaitMembers(2, SOON);
-            new FeatureFlags(a)
-                    .set("dark-mode", true)
-                    .join()
-                    .awaitSeenByEveryone()
-                    .join();
+            new FeatureFlags(a).set("dark-mode", true).join().replicatedToAll().join();
             assertThat(new FeatureFlags(b).all()).isEqualTo(Map.of("dark-mode", true));
         }
     }

@@ -13,21 +13,21 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Files that hold secrets: readable by the owner only (0600), replaced as a whole. */
+/** Writes files that hold secrets: mode 0600, replaced atomically. */
 public final class PrivateFile {
     private PrivateFile() {}
 
-    /** Replaces a file's content; a crash leaves either the old or the new one. */
+    /** Replaces a file's content atomically. */
     public static void write(Path path, String text) throws IOException {
-        Path fresh = path.resolveSibling(path.getFileName() + ".new");
-        Files.deleteIfExists(fresh);
+        Path temp = path.resolveSibling(path.getFileName() + ".new");
+        Files.deleteIfExists(temp);
         Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        try (FileChannel out = FileChannel.open(fresh, options, ownerOnly())) {
+        try (FileChannel out = FileChannel.open(temp, options, ownerOnly())) {
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
             while (bytes.hasRemaining()) out.write(bytes);
             out.force(true);
         }
-        Files.move(fresh, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(temp, path, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static FileAttribute<?>[] ownerOnly() {

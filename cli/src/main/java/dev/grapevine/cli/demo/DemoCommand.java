@@ -1,6 +1,5 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
@@ -113,7 +112,7 @@ public final class DemoCommand implements Callable<Integer> {
     private long startNanos;
 
     /** Records a node if the user asked for it. */
-    private Builder recorded(Builder node) {
+    private Grapevine.Builder recorded(Grapevine.Builder node) {
         if (directory == null) return node;
         return node.record(directory);
     }
@@ -151,8 +150,8 @@ public final class DemoCommand implements Callable<Integer> {
         double joinMillis = join(cluster);
         printLine(nodeCount == 1 ? "1 node is up" : nodeCount + " nodes know each other");
         printLine(Output.bold("Node 0 starts the gossip..."));
-        long datagrams = sum("datagrams_out");
-        long bytes = sum("datagram_bytes_out") + sum("stream_bytes_out");
+        long datagrams = sum("udp_packets_out");
+        long bytes = sum("udp_bytes_out") + sum("tcp_bytes_out");
         long payloads = sum("rumor_payloads_in");
         try (Progress bar = output.progress("informed", nodeCount)) {
             synchronized (this) {
@@ -169,8 +168,8 @@ public final class DemoCommand implements Callable<Integer> {
         if (informed() == nodeCount - killCount)
             printLine(Output.green(
                     killCount == 0 ? "All nodes received the gossip!" : "All live nodes received the gossip!"));
-        datagrams = sum("datagrams_out") - datagrams;
-        bytes = sum("datagram_bytes_out") + sum("stream_bytes_out") - bytes;
+        datagrams = sum("udp_packets_out") - datagrams;
+        bytes = sum("udp_bytes_out") + sum("tcp_bytes_out") - bytes;
         payloads = sum("rumor_payloads_in") - payloads;
         await(() -> detected() == killCount, DETECTION_TIMEOUT);
         return result(joinMillis, datagrams, bytes, payloads);
@@ -197,11 +196,11 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     private void start(int index, LoopbackCluster cluster) throws IOException {
-        Builder builder = cluster.nextBuilder()
+        Grapevine.Builder builder = cluster.nextBuilder()
                 .profile(nodeCount <= 200 ? Profile.LOCAL : Profile.LAN)
-                .exchange(exchange)
+                .gossipMode(exchange)
                 .fanout(fanout)
-                .interval(interval);
+                .gossipInterval(interval);
         Grapevine node = cluster.environment(loss)
                 .withSettings(DemoCommand::gossipWhenIdle)
                 .start(recorded(builder)::start);
@@ -339,7 +338,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     private long sum(String counter) {
         long sum = 0;
-        for (Grapevine node : nodes) sum += node.counters().getOrDefault(counter, 0L);
+        for (Grapevine node : nodes) sum += node.metrics().getOrDefault(counter, 0L);
         return sum;
     }
 

@@ -1,11 +1,10 @@
 package dev.grapevine.cli.demo;
 
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
 import dev.grapevine.core.Address;
 import dev.grapevine.runtime.DatagramFilter;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.SocketWorld;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,26 +19,27 @@ final class LoopbackCluster implements AutoCloseable {
     private static final int NODES_PER_LOOP = 8;
 
     final SplittableGenerator random;
-    private final List<Loop> loops = new ArrayList<>();
+    private final List<EventLoop> loops = new ArrayList<>();
     private final Map<Address, Integer> byAddress = new ConcurrentHashMap<>();
     private @Nullable Address seedAddress;
 
     LoopbackCluster(int nodes, long seed) throws IOException {
         random = new SplittableRandom(seed);
         int count = Math.clamp(nodes / NODES_PER_LOOP, 1, Runtime.getRuntime().availableProcessors());
-        for (int i = 0; i < count; i++) loops.add(Loop.start("demo-loop-" + i));
+        for (int i = 0; i < count; i++) loops.add(EventLoop.start("demo-loop-" + i));
     }
 
     /** Returns the environment for the next node, which drops the fraction {@code loss} of its UDP packets. */
-    SocketWorld environment(double loss) {
-        return SocketWorld.on(loops.get(byAddress.size() % loops.size()))
+    SocketEnvironment environment(double loss) {
+        return SocketEnvironment.on(loops.get(byAddress.size() % loops.size()))
                 .withRandomSeed(random.nextLong())
                 .withFilter(DatagramFilter.loss(loss, random.split()));
     }
 
     /** Returns a builder for the next node, with the first node as its seed. */
-    Builder nextBuilder() {
-        Builder builder = Grapevine.named("node-" + byAddress.size()).cluster("demo");
+    Grapevine.Builder nextBuilder() {
+        Grapevine.Builder builder =
+                Grapevine.builder("node-" + byAddress.size()).cluster("demo");
         if (seedAddress != null) builder.seeds(seedAddress.toString());
         return builder;
     }
@@ -59,6 +59,6 @@ final class LoopbackCluster implements AutoCloseable {
     /** Stops all nodes at once, without a graceful leave. */
     @Override
     public void close() {
-        for (Loop loop : loops) loop.close();
+        for (EventLoop loop : loops) loop.close();
     }
 }

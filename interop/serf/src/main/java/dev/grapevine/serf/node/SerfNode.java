@@ -3,9 +3,9 @@ package dev.grapevine.serf.node;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.MembershipEventAdapter;
 import dev.grapevine.serf.QueryKey;
@@ -55,7 +55,7 @@ public final class SerfNode implements AutoCloseable {
 
     private final String name;
     private final NodeAddress address;
-    private final Loop loop;
+    private final EventLoop loop;
     private final @Nullable SnapshotFile snapshot;
     private final @Nullable KeyringFile keyring;
     private final Map<Long, SerfQuery> queries = new ConcurrentHashMap<>(); // running queries by id
@@ -64,11 +64,11 @@ public final class SerfNode implements AutoCloseable {
             new CopyOnWriteArrayList<>();
     private final MembershipEventAdapter adapter;
     private final long startNanos;
-    private final Host host;
+    private final SocketDriver host;
 
     SerfNode(
             SerfSettings settings,
-            Loop loop,
+            EventLoop loop,
             Sockets sockets,
             RandomGenerator random,
             @Nullable SnapshotFile snapshot,
@@ -82,8 +82,8 @@ public final class SerfNode implements AutoCloseable {
         this.startNanos = System.nanoTime();
         this.adapter = new MembershipEventAdapter(name);
         this.listeners.addAll(listeners);
-        HostSettings limits = HostSettings.named(name).maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
-        this.host = loop.host(new SerfMachine(settings, random), sockets, limits, this::onEvent);
+        DriverSettings limits = DriverSettings.named(name).maxStreams(MAX_INBOUND_STREAMS, MAX_OUTBOUND_STREAMS);
+        this.host = loop.start(new SerfMachine(settings, random), sockets, limits, this::onEvent);
     }
 
     /**
