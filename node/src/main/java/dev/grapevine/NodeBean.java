@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Shows a node to JMX tools. Only this class needs the module {@code java.management}. */
+/** The node's JMX bean. This is the only class that needs the {@code java.management} module. */
 final class NodeBean implements NodeMXBean, AutoCloseable {
     private final Grapevine node;
     private final ObjectName name;
@@ -18,9 +18,9 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
         try {
             name = new ObjectName("dev.grapevine:type=Node,name=" + ObjectName.quote(node.name()));
             ManagementFactory.getPlatformMBeanServer().registerMBean(this, name);
-        } catch (JMException refused) {
+        } catch (JMException e) {
             throw new IllegalStateException(
-                    "the node " + node.name() + " cannot be published: " + refused.getMessage(), refused);
+                    "cannot register the MBean of node " + node.name() + ": " + e.getMessage(), e);
         }
     }
 
@@ -36,20 +36,21 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
 
     @Override
     public Map<String, String> getMembers() {
-        Map<String, String> all = new TreeMap<>();
+        Map<String, String> statuses = new TreeMap<>();
         node.members()
-                .forEach(member -> all.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
-        return all;
+                .forEach(member ->
+                        statuses.put(member.name(), member.status().name().toLowerCase(Locale.ROOT)));
+        return statuses;
     }
 
     @Override
-    public String getProblem() {
-        return node.problem().orElse("");
+    public String getNameConflict() {
+        return node.nameConflict().orElse("");
     }
 
     @Override
-    public Map<String, Long> getCounters() {
-        return new TreeMap<>(node.counters());
+    public Map<String, Long> getMetrics() {
+        return new TreeMap<>(node.metrics());
     }
 
     @Override
@@ -61,8 +62,8 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
     public void close() {
         try {
             ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);
-        } catch (JMException gone) {
-            // Somebody else has removed it.
+        } catch (JMException e) {
+            // Already unregistered.
         }
     }
 }

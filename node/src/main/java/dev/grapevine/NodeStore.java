@@ -8,8 +8,8 @@ import dev.grapevine.state.StateCommand;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.state.StateReplica;
 import dev.grapevine.state.StorageRecord;
-import dev.grapevine.store.DurableLog;
 import dev.grapevine.store.Key;
+import dev.grapevine.store.WriteAheadLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -28,66 +28,65 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a node's data on disk: its last generation, addresses of members, and its replicated state as {@link
- * StateEvent.Persist} items. It holds no copy of the state.
+ * Persists a node's generation, peer addresses and replicated state in the write-ahead log. It keeps no in-memory copy
+ * of the replicated state.
  */
 final class NodeStore implements AutoCloseable {
-    // The keys of replicated state begin with other letters.
+    // Keys of replicated state use other prefixes.
     private static final Key GENERATION = new Key(new byte[] {'g'});
     private static final Key ADDRESSES = new Key(new byte[] {'a'});
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int RESTORE_BATCH_BYTES = 1 << 20;
 
-    private final DurableLog log;
-    private final Map<Key, byte[]> found = new LinkedHashMap<>(); // from an earlier process, until it is restored
-    private final Map<Key, byte[]> own = new LinkedHashMap<>(); // the generation and the addresses
+    private final WriteAheadLog log;
+    private final Map<Key, byte[]> recovered = new LinkedHashMap<>(); // read at startup; emptied by restore
+    private final Map<Key, byte[]> metadata = new LinkedHashMap<>(); // the generation and the addresses
     private @Nullable StateReplica state;
 
     /**
-     * Opens the store and reads what an earlier process left.
+     * Opens the store and recovers its contents.
      *
      * @param directory created if missing
-     * @throws UncheckedIOException if it is not usable, or another node uses it
+     * @throws UncheckedIOException if it is unusable or locked by another node
      */
-    NodeStore(Path directory, Duration sync) {
-        log = DurableLog.open(directory, sync, found);
+    NodeStore(Path directory, Duration fsyncInterval) {
+        log = WriteAheadLog.open(directory, fsyncInterval, recovered);
         for (Key each : List.of(GENERATION, ADDRESSES)) {
-            byte[] value = found.remove(each);
-            if (value != null) own.put(each, value);
+            byte[] value = recovered.remove(each);
+            if (value != null) metadata.put(each, value);
         }
     }
 
     /**
-     * A generation higher than all earlier ones: {@code epochMillis}, unless the clock was set back. It is on disk when
-     * this method returns.
+     * Returns a generation higher than all previous ones: {@code epochMillis}, unless the clock went backwards. It is
+     * fsynced before this method returns.
      *
-     * @throws UncheckedIOException if it cannot be stored
+     * @throws UncheckedIOException if it cannot be written
      */
     long nextGeneration(long epochMillis) {
-        byte[] last = own.get(GENERATION);
+        byte[] last = metadata.get(GENERATION);
         long next = last == null || last.length != Long.BYTES
                 ? epochMillis
                 : Math.max(epochMillis, ByteBuffer.wrap(last).getLong() + 1);
         put(GENERATION, ByteBuffer.allocate(Long.BYTES).putLong(next).array());
         try {
             log.flush().join();
-        } catch (CompletionException failed) {
-            Throwable why = failed.getCause();
+        } catch (CompletionException e) {
+            Throwable cause = e.getCause();
             throw new UncheckedIOException(
-                    "a node cannot start, since its directory cannot be written: "
-                            + (why == null ? failed : why).getMessage(),
-                    new IOException(why));
+                    "cannot write to dataDirectory: " + (cause == null ? e : cause).getMessage(),
+                    new IOException(cause));
         }
         return next;
     }
 
     private void put(Key key, byte[] value) {
-        own.put(key, value);
+        metadata.put(key, value);
         log.append(List.of(new StorageRecord(key.bytes(), value)));
     }
 
-    /** The addresses stored last. */
+    /** Returns the persisted peer addresses. */
     List<Address> addresses() {
-        byte[] stored = own.get(ADDRESSES);
+        byte[] stored = metadata.get(ADDRESSES);
         List<Address> addresses = new ArrayList<>();
         if (stored != null)
             for (String text : new String(stored, StandardCharsets.UTF_8).split("\n")) {
@@ -97,69 +96,67 @@ final class NodeStore implements AutoCloseable {
         return addresses;
     }
 
-    /** Stores an event if it concerns the disk. Called while the node's machine is at rest. */
+    /** Persists the event if it is one that needs persisting. Called between two inputs of the machine. */
     void onEvent(Event event) {
         if (event instanceof NodeEvent.KnownPeersChanged(List<Address> addresses)) {
             StringBuilder text = new StringBuilder();
-            for (Address each : addresses) text.append(each).append('\n');
+            for (Address address : addresses) text.append(address).append('\n');
             put(ADDRESSES, text.toString().getBytes(StandardCharsets.UTF_8));
         } else if (event instanceof StateEvent.Persist(List<StorageRecord> items)) log.append(items);
-        offerAll();
+        offerSnapshot();
     }
 
-    private void offerAll() {
+    private void offerSnapshot() {
         StateReplica replica = state;
-        if (replica == null || !log.wantsAll()) return;
-        List<StorageRecord> small = new ArrayList<>();
-        own.forEach((key, value) -> small.add(new StorageRecord(key.bytes(), value)));
-        log.offer(Stream.concat(
-                        small.stream(), replica.persistentRecords().stream().map(each -> each.get()))
+        if (replica == null || !log.needsSnapshot()) return;
+        List<StorageRecord> metadataRecords = new ArrayList<>();
+        metadata.forEach((key, value) -> metadataRecords.add(new StorageRecord(key.bytes(), value)));
+        log.offerSnapshot(Stream.concat(
+                        metadataRecords.stream(),
+                        replica.persistentRecords().stream().map(entry -> entry.get()))
                 .iterator());
     }
 
     /**
-     * Passes everything that was stored to a new node, in pieces, and forgets it here. The caller must pass the node's
+     * Feeds the recovered entries to a new machine in batches, releasing them as it goes. The caller must pass the
      * resulting events to {@link #onEvent}.
      *
-     * @param replica of that node
+     * @param replica the machine's replica
      */
     void restore(StateReplica replica, Consumer<? super Command> node) {
-        Iterator<Map.Entry<Key, byte[]>> rest = found.entrySet().iterator();
-        while (rest.hasNext()) {
-            List<StorageRecord> piece = new ArrayList<>();
-            for (long size = 0; rest.hasNext() && size < PIECE_BYTES; size += take(rest, piece)) {}
-            node.accept(new StateCommand.Restore(piece, log.isWhole(), rest.hasNext()));
+        Iterator<Map.Entry<Key, byte[]>> remaining = recovered.entrySet().iterator();
+        while (remaining.hasNext()) {
+            List<StorageRecord> batch = new ArrayList<>();
+            for (long size = 0; remaining.hasNext() && size < RESTORE_BATCH_BYTES; ) {
+                Map.Entry<Key, byte[]> entry = remaining.next();
+                remaining.remove();
+                batch.add(new StorageRecord(entry.getKey().bytes(), entry.getValue()));
+                size += entry.getKey().bytes().length + entry.getValue().length;
+            }
+            node.accept(new StateCommand.Restore(batch, log.isIntact(), remaining.hasNext()));
         }
-        log.repaired();
+        log.markRepaired();
         state = replica;
     }
 
-    // A method of its own, since the JVM compiles a method after a few hundred calls and a loop after 60,000 rounds.
-    private static long take(Iterator<Map.Entry<Key, byte[]>> rest, List<StorageRecord> piece) {
-        Map.Entry<Key, byte[]> next = rest.next();
-        rest.remove();
-        piece.add(new StorageRecord(next.getKey().bytes(), next.getValue()));
-        return (long) next.getKey().bytes().length + next.getValue().length;
+    /** Sets the listener for write failures. It receives null once the store has recovered. */
+    void onError(Consumer<? super @Nullable IOException> listener) {
+        log.onError(listener);
     }
 
-    /** The listener receives each failure to store something, and null once everything is stored again. */
-    void onTrouble(Consumer<? super @Nullable IOException> listener) {
-        log.onTrouble(listener);
-    }
-
-    /** Completes when all earlier events are stored. */
+    /** Returns a future that completes when all earlier events are fsynced. */
     CompletableFuture<Void> flush() {
         return log.flush();
     }
 
     /**
-     * Writes everything that waits. The node has stopped.
+     * Writes all pending changes and closes the log. The node must have stopped.
      *
-     * @throws UncheckedIOException if the disk fails
+     * @throws UncheckedIOException on a disk failure
      */
     @Override
     public void close() {
-        offerAll();
+        offerSnapshot();
         log.close();
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine;
 
-import dev.grapevine.Participants.View;
+import dev.grapevine.RingMembers.View;
 import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 import java.util.ArrayList;
@@ -11,156 +11,160 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Divides keys among the live members. Every member computes the owner of a key without a message. A member that joins
- * or leaves moves only its own keys.
- *
+ * Shards keys across the live members by weighted rendezvous hashing. Every member computes the owner of a key locally,
+ * and a member that joins or leaves moves only its own keys.
  * <pre>{@code
  * Ring jobs = node.ring("jobs");
- * jobs.owner("invoice-7");                                                // the same on every member
- * jobs.onGain(mine -> allJobs.stream().filter(mine).forEach(this::start));
- * jobs.onLoss(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop)); // the next begins after this
+ * jobs.owner("invoice-7");                                   // the same on every member
+ * jobs.onAssigned(mine -> allJobs.stream().filter(mine).forEach(this::start));
+ * jobs.onRevoked(lost -> List.copyOf(running).stream().filter(lost).forEach(this::stop));
  * }</pre>
  *
- * <p>A member's tag {@code weight}, a whole number from 0 to 1000, is its share of the keys relative to others; without
- * the tag it is 1. Its tag {@code zone} names the place where it runs, for {@link #owners}.
+ * <p>A member's {@code weight} tag, an integer from 0 to 1000 (default 1), sets its relative share of the keys. Its
+ * {@code zone} tag names its failure domain, for {@link #owners}.
  *
- * <p>A key changes its owner in order. The old owner's {@link #onLoss} returns before the new owner {@link #owns} the
- * key, and so do its handlers for {@link Grapevine#askOwner}. All members must agree on who takes part.
+ * <p>Hand-off is ordered: the old owner's {@link #onRevoked} listeners and {@link Rpc#requestOwner} handlers return before
+ * the new owner {@link #owns} the key. This requires all members to agree on the membership.
  *
- * <p>A member needs some seconds to notice a partition, or that others wrongly declared it failed. During that time a
- * key can have two owners. If that must never happen, use a database lock with a fencing token.
+ * <p>Ownership is not a lock. A member that is partitioned, or was falsely declared failed, keeps its keys until it
+ * notices, which can take minutes; until then a key has two owners. If that must never happen, use a lock with a
+ * fencing token in a database.
  */
 public final class Ring {
-    private final Rings rings;
+    private final RingHandoff handoff;
     private final String name;
     private final long salt;
-    private volatile Participants participants;
+    private volatile RingMembers members;
     private volatile int expected; // 0 without a quorum
-    private volatile List<OwnerTable> held = List.of(); // this node owns what all of them assign to it
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> gains = new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> losses = new CopyOnWriteArrayList<>();
-    private int releasing; // listeners for lost keys that have not returned; guarded by rings
+    private volatile List<OwnerTable> held = List.of(); // this node owns the keys that all of these tables assign to it
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> assignedListeners =
+            new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Consumer<? super Predicate<String>>> revokedListeners =
+            new CopyOnWriteArrayList<>();
+    private int releasing; // revocations whose listeners have not returned; guarded by rings
 
-    private final List<String> called = new ArrayList<>(); // keys whose handlers run; guarded by rings
-    private final List<Thread> workers = new ArrayList<>(); // which run those, or a listener; guarded by rings
+    private final List<String> activeKeys = new ArrayList<>(); // keys with a running request handler; guarded by rings
+    private final List<Thread> workers =
+            new ArrayList<>(); // threads in such a handler or in a listener; guarded by rings
 
-    Ring(Rings rings, String name, Participants participants) {
-        this.rings = rings;
+    Ring(RingHandoff handoff, String name, RingMembers members) {
+        this.handoff = handoff;
         this.name = name;
         this.salt = Hash.of(name);
-        this.participants = participants;
+        this.members = members;
     }
 
     /**
-     * Lets only members with this tag take part, and not all. Choose the same on every node, also on those that only ask
-     * for owners.
+     * Restricts the ring to members with this tag. Use the same filter on every node, including those that only look up
+     * owners.
      */
     public Ring tag(String key, String value) {
         if (key.isEmpty() || key.indexOf('=') >= 0)
-            throw new IllegalArgumentException("a ring cannot choose members by the tag \"" + key + "\"");
+            throw new IllegalArgumentException("tag key must not be empty or contain '=': \"" + key + "\"");
         String tag = key + "=" + value;
-        if (Wire.utf8Size(tag) > Rings.MOST_TAG_BYTES)
-            throw new IllegalArgumentException("the tag of a ring has up to " + Rings.MOST_TAG_BYTES
-                    + " bytes of UTF-8, not " + Wire.utf8Size(tag));
-        synchronized (rings) {
-            if (tag.equals(participants.tag())) return this;
-            participants = rings.participants(tag);
-            release(OwnerTable.EMPTY); // the members with this tag have not agreed to what this node holds
-            rings.lookSoon();
+        if (Wire.utf8Size(tag) > RingHandoff.MAX_TAG_BYTES)
+            throw new IllegalArgumentException(
+                    "ring tag must be at most " + RingHandoff.MAX_TAG_BYTES + " bytes of UTF-8: " + Wire.utf8Size(tag));
+        synchronized (handoff) {
+            if (tag.equals(members.tag())) return this;
+            members = handoff.membersFor(tag);
+            release(OwnerTable.EMPTY); // the new set of members has not agreed to this node's keys
+            handoff.scheduleEvaluation();
         }
         return this;
     }
 
     /**
-     * Lets keys have owners only while more than half of the expected members take part. So the smaller side of a
-     * partition owns nothing. Choose the same on every node.
+     * Requires a majority of the expected members: while this node sees fewer live ones, keys have no owner. Use the
+     * same value on every node.
      *
-     * @param expected how many members usually take part, {@code >= 1}
+     * @param expected the normal number of members in the ring, {@code >= 1}
      */
     public Ring quorum(int expected) {
-        if (expected < 1) throw new IllegalArgumentException("a ring has at least 1 member, not " + expected);
-        synchronized (rings) {
+        if (expected < 1) throw new IllegalArgumentException("quorum must be at least 1: " + expected);
+        synchronized (handoff) {
             this.expected = expected;
-            if (!held.isEmpty() && !isEnough(participants.view())) release(OwnerTable.EMPTY);
-            rings.lookSoon();
+            if (!held.isEmpty() && !hasQuorum(members.view())) release(OwnerTable.EMPTY);
+            handoff.scheduleEvaluation();
         }
         return this;
     }
 
-    /** The owner of a key as this node sees the cluster; empty if no member takes part, or too few. */
+    /** Returns the owner of a key in this node's view; empty if the ring has no members or no quorum. */
     public Optional<String> owner(String key) {
-        View view = participants.view();
-        return isEnough(view) ? view.owners().owner(slot(key)) : Optional.empty();
+        View view = members.view();
+        return hasQuorum(view) ? view.owners().owner(slot(key)) : Optional.empty();
     }
 
     /**
-     * The members for a key and its copies, the {@link #owner} first. They are in different zones if possible.
+     * Returns the preference list for replicating a key, starting with its {@link #owner} and spread across zones if
+     * possible.
      *
-     * @param count most members to return, {@code >= 0}
+     * @param count maximum number of members, {@code >= 0}
      */
     public List<String> owners(String key, int count) {
-        if (count < 0) throw new IllegalArgumentException("a key cannot have " + count + " owners");
-        View view = participants.view();
-        return isEnough(view) ? view.owners().owners(slot(key), count) : List.of();
+        if (count < 0) throw new IllegalArgumentException("count must not be negative: " + count);
+        View view = members.view();
+        return hasQuorum(view) ? view.owners().owners(slot(key), count) : List.of();
     }
 
     /**
-     * Whether this node may work on a key now. If so, the earlier owner has released the key, and no other member takes
-     * it before this node has released it.
+     * Returns whether this node currently owns the key. Outside partitions and false failure declarations, the previous
+     * owner has released it, and no other member takes it until this node has.
      */
     public boolean owns(String key) {
-        return rings.isAwake() && holds(key);
+        return handoff.isAwake() && holds(key);
     }
 
-    /** Whether all members that take part agree on who they are, so that {@link #owner} is the same everywhere. */
-    public boolean isSettled() {
-        return rings.isAwake() && participants.isSettled() && isEnough(participants.view());
-    }
-
-    /**
-     * What is wrong with this ring, as a sentence; empty if nothing. Another member may have chosen another {@link #tag}
-     * or {@link #quorum}, or have an unreadable weight. Too few may take part for the quorum, or so many that both sides
-     * of a partition could have one. The node also logs this.
-     */
-    public Optional<String> problem() {
-        return rings.settings().problem(this);
+    /** Returns whether all members have voted for this node's current view, so that no rebalance is in progress. */
+    public boolean isStable() {
+        return handoff.isAwake() && members.isStable() && hasQuorum(members.view());
     }
 
     /**
-     * Adds a listener for keys that this node gains. It receives the keys that the node already owns at once. The
-     * listeners of a ring run one after another and may block.
+     * Returns a warning about the ring's configuration; empty if there is none. Detects members with a different {@link
+     * #tag} or {@link #quorum}, invalid weights, a missing quorum, and a ring so large that both sides of a partition
+     * could have a quorum. The node also logs these warnings.
      */
-    public Subscription onGain(Consumer<? super Predicate<String>> listener) {
-        synchronized (rings) {
-            gains.add(listener);
+    public Optional<String> configWarning() {
+        return handoff.configChecker().warning(this);
+    }
+
+    /**
+     * Adds a listener for keys assigned to this node. It is first called with the keys that the node already owns. A
+     * ring's listeners run sequentially and may block.
+     */
+    public Subscription onAssigned(Consumer<? super Predicate<String>> listener) {
+        synchronized (handoff) {
+            assignedListeners.add(listener);
             List<OwnerTable> now = held;
             if (!now.isEmpty()) callAll(List.of(listener), key -> owns(now, key));
         }
-        return () -> gains.remove(listener);
+        return () -> assignedListeners.remove(listener);
     }
 
     /**
-     * Adds a listener for keys that this node loses. Their next owner waits until the listener returns. A handler for
-     * such a key may still run meanwhile; the next owner waits for that too.
+     * Adds a listener for keys revoked from this node. The next owner waits until the listener has returned, and for
+     * any request handlers still running for those keys.
      */
-    public Subscription onLoss(Consumer<? super Predicate<String>> listener) {
-        losses.add(listener);
-        return () -> losses.remove(listener);
+    public Subscription onRevoked(Consumer<? super Predicate<String>> listener) {
+        revokedListeners.add(listener);
+        return () -> revokedListeners.remove(listener);
     }
 
-    /** The ring's name. */
+    /** Returns the ring's name. */
     public String name() {
         return name;
     }
 
     @Override
     public String toString() {
-        View view = participants.view();
-        String state = !isEnough(view) ? ", " + needed() + " needed" : isSettled() ? "" : ", not settled";
+        View view = members.view();
+        String state = !hasQuorum(view) ? ", " + quorumSize() + " needed" : isStable() ? "" : ", rebalancing";
         return "ring " + name + " (" + view.size() + (view.size() == 1 ? " member" : " members") + state + ")";
     }
 
-    private String lane() {
+    private String queueKey() {
         return "ring/" + name;
     }
 
@@ -174,45 +178,45 @@ public final class Ring {
 
     private boolean owns(List<OwnerTable> tables, String key) {
         int slot = slot(key);
-        for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(rings.self())) return false;
+        for (OwnerTable table : tables) if (!table.owner(slot).orElse("").equals(handoff.self())) return false;
         return !tables.isEmpty();
     }
 
-    /** A call for a key begins, if this node owns it. The key then has no next owner until {@link #endCall}. */
-    boolean beginCall(String key) {
-        synchronized (rings) {
+    /** Returns whether this node owns the key, and if so delays its hand-off until {@link #endRequest}. */
+    boolean beginRequest(String key) {
+        synchronized (handoff) {
             if (!owns(key)) return false;
-            called.add(key);
+            activeKeys.add(key);
             workers.add(Thread.currentThread());
             return true;
         }
     }
 
-    void endCall(String key) {
-        synchronized (rings) {
-            called.remove(key);
+    void endRequest(String key) {
+        synchronized (handoff) {
+            activeKeys.remove(key);
             workers.remove(Thread.currentThread());
-            if (!holds(key)) rings.lookSoon();
+            if (!holds(key)) handoff.scheduleEvaluation();
         }
     }
 
-    // ---- Called by Rings, which guards what follows.
+    // ---- called by RingHandoff, with its lock held ----
 
-    Participants participants() {
-        return participants;
+    RingMembers members() {
+        return members;
     }
 
-    boolean isEnough(View view) {
-        return view.size() >= needed();
+    boolean hasQuorum(View view) {
+        return view.size() >= quorumSize();
     }
 
-    /** How many members usually take part; 0 without a quorum. */
+    /** Returns the expected number of members; 0 without a quorum. */
     int expected() {
         return expected;
     }
 
-    /** How many members must take part. */
-    int needed() {
+    /** Returns the quorum size; 0 without a quorum. */
+    int quorumSize() {
         int all = expected;
         return all == 0 ? 0 : all / 2 + 1;
     }
@@ -221,30 +225,31 @@ public final class Ring {
         return workers.contains(Thread.currentThread());
     }
 
-    /** Whether this node owns nothing, and no work on lost keys runs. */
+    /** Returns whether this node owns no keys and has finished all work on revoked ones. */
     boolean isEmpty() {
         return held.isEmpty() && !isReleasing();
     }
 
     private boolean isReleasing() {
-        return releasing > 0 || !called.stream().allMatch(this::holds);
+        return releasing > 0 || !activeKeys.stream().allMatch(this::holds);
     }
 
-    /** Whether this node holds no key that another one owns in this table. */
+    /** Returns whether this node has released all keys that {@code next} assigns to others. */
     boolean hasReleased(OwnerTable next) {
         return !isReleasing() && (held.isEmpty() || keepsAll(next));
     }
 
-    // With fewer participants than before, each owns at least what it owned.
+    // If participants were only removed, each remaining one keeps all its keys.
     private boolean keepsAll(OwnerTable next) {
         return takesPart(next) && held.stream().anyMatch(table -> table.includes(next));
     }
 
     private boolean takesPart(OwnerTable table) {
-        return table.participants().stream().anyMatch(each -> each.name().equals(rings.self()));
+        return table.participants().stream()
+                .anyMatch(participant -> participant.name().equals(handoff.self()));
     }
 
-    /** Releases the keys that others own in this table. */
+    /** Releases the keys that {@code next} assigns to others. */
     void release(OwnerTable next) {
         List<OwnerTable> before = held;
         if (before.isEmpty() || keepsAll(next)) return;
@@ -254,39 +259,39 @@ public final class Ring {
             after.add(next);
         }
         held = after;
-        if (losses.isEmpty()) return;
+        if (revokedListeners.isEmpty()) return;
         releasing++;
-        callAll(losses, key -> owns(before, key) && !owns(after, key));
-        rings.lanes().execute(lane(), () -> {
-            synchronized (rings) {
+        callAll(revokedListeners, key -> owns(before, key) && !owns(after, key));
+        handoff.executor().execute(queueKey(), () -> {
+            synchronized (handoff) {
                 releasing--;
-                rings.lookSoon();
+                handoff.scheduleEvaluation();
             }
         });
     }
 
-    /** Takes all keys that this node owns in this table. */
-    void take(OwnerTable next) {
+    /** Acquires all keys that {@code next} assigns to this node. */
+    void acquire(OwnerTable next) {
         if (!takesPart(next)) return;
         List<OwnerTable> before = held;
         held = List.of(next);
         if (before.isEmpty() || !before.stream().allMatch(next::includes))
-            callAll(gains, key -> owns(List.of(next), key) && !owns(before, key));
+            callAll(assignedListeners, key -> owns(List.of(next), key) && !owns(before, key));
     }
 
     private void callAll(List<Consumer<? super Predicate<String>>> listeners, Predicate<String> keys) {
         for (Consumer<? super Predicate<String>> listener : listeners)
-            rings.lanes().execute(lane(), () -> call(listener, keys));
+            handoff.executor().execute(queueKey(), () -> call(listener, keys));
     }
 
     private void call(Consumer<? super Predicate<String>> listener, Predicate<String> keys) {
-        synchronized (rings) {
+        synchronized (handoff) {
             workers.add(Thread.currentThread());
         }
         try {
             listener.accept(keys);
         } finally {
-            synchronized (rings) {
+            synchronized (handoff) {
                 workers.remove(Thread.currentThread());
             }
         }

@@ -17,39 +17,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records every input of one machine, and the hash of every effect, in a ring of files with a limited size. The
- * machine's thread copies records into blocks and never waits. A virtual thread writes the blocks. If the disk is too
- * slow, blocks are dropped and counted, and the recording has a gap. If the process dies, at most the last {@value
- * #MOST_MILLIS} ms of inputs are missing.
+ * Records every input of one machine, and a hash of its effects, in rotating segment files of bounded total size. The
+ * event loop copies records into blocks and never waits for the disk; a virtual thread writes the blocks. If the disk
+ * is too slow, blocks are dropped and counted, leaving a gap. A crash loses at most the last {@value #MAX_BUFFER_MILLIS} ms
+ * of inputs.
  *
- * <p>Call {@link #around} before a loop runs the machine, and {@link #close} after the loop has stopped it.
+ * <p>Call {@link #wrap} before the machine starts, and {@link #close} after it has stopped.
  */
 public final class Recorder implements AutoCloseable {
-    /** Greatest age of records that are not being written yet, as long as inputs arrive. */
-    public static final long MOST_MILLIS = 250;
+    /** Maximum time that a record is buffered, as long as inputs keep arriving. */
+    public static final long MAX_BUFFER_MILLIS = 250;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recorder.class);
     private static final int BLOCK_BYTES = 64 << 10;
-    private static final int MOST_BLOCKS = 32; // at most 2 MiB per node
+    private static final int MAX_BLOCKS = 32; // at most 2 MiB per node
 
     /** A buffer of whole records. */
     private static final class Block {
         ByteBuffer bytes;
-        long firstInput; // number of its first input
+        long firstInput; // index of its first input
         long inputs; // number of inputs in it
-        long missing; // inputs missing before it; it then starts with a gap
-        long bornNanos;
+        long missing; // inputs dropped before it; if any, it starts with a gap record
+        long startNanos;
 
         Block() {
             bytes = ByteBuffer.allocate(BLOCK_BYTES);
         }
     }
 
-    private final Ring ring;
+    private final SegmentFiles segments;
     private final String name;
     private final Consumer<Runnable> writer; // runs the task that empties the queue
     private final EntryEncoder encoder; // used by the machine's thread
-    private final EntryEncoder notes = new EntryEncoder(); // guarded by lock, like everything below
+    private final EntryEncoder markerEncoder = new EntryEncoder(); // guarded by lock, like everything below
     private final Object lock = new Object();
     private final ArrayDeque<Block> full = new ArrayDeque<>();
     private final ArrayDeque<Block> empty = new ArrayDeque<>();
@@ -61,8 +61,8 @@ public final class Recorder implements AutoCloseable {
     private boolean closed;
     private @Nullable IOException failure;
 
-    private Recorder(Ring ring, String name, Consumer<Runnable> writer) {
-        this.ring = ring;
+    private Recorder(SegmentFiles segments, String name, Consumer<Runnable> writer) {
+        this.segments = segments;
         this.name = name;
         this.writer = writer;
         this.encoder = new EntryEncoder();
@@ -71,11 +71,11 @@ public final class Recorder implements AutoCloseable {
     /**
      * Starts a recording.
      *
-     * @param machine the kind of machine, so that a replay can create it again
-     * @param name of the node; part of the folder's name
+     * @param machine the machine's type, so that a replay can instantiate it
+     * @param name the node's name, used in the directory name
      * @param seed of the machine's random generator
-     * @param machineSettings everything else that is needed to create the machine
-     * @throws UncheckedIOException if the directory is not usable
+     * @param machineSettings the remaining constructor arguments of the machine
+     * @throws UncheckedIOException if the directory is unusable
      * @throws IllegalArgumentException if the settings cannot be encoded
      */
     public static Recorder open(
@@ -107,25 +107,25 @@ public final class Recorder implements AutoCloseable {
                 seed,
                 EntryEncoder.settings(machineSettings));
         try {
-            return new Recorder(Ring.open(settings, header), name, writer);
+            return new Recorder(SegmentFiles.open(settings, header), name, writer);
         } catch (IOException failed) {
             throw new UncheckedIOException("cannot record in " + settings.directory() + ": " + failed, failed);
         }
     }
 
-    /** The folder of this recording. */
+    /** Returns the directory of this recording. */
     public Path folder() {
-        return ring.folder();
+        return segments.folder();
     }
 
-    /** Number of inputs that are missing because the disk was too slow or failed. Callable from any thread. */
+    /** Returns the number of inputs dropped because the disk was too slow or failed. Thread-safe. */
     public long lostInputs() {
         synchronized (lock) {
             return lost;
         }
     }
 
-    /** Bytes of records written so far, including deleted ones. Callable from any thread. */
+    /** Returns the bytes written so far, including deleted segments. Thread-safe. */
     public long writtenBytes() {
         synchronized (lock) {
             return written;
@@ -133,7 +133,7 @@ public final class Recorder implements AutoCloseable {
     }
 
     /** Wraps a machine to record it. Use one recorder per machine. */
-    public Machine around(Machine machine) {
+    public Machine wrap(Machine machine) {
         return new Recorded(machine);
     }
 
@@ -150,8 +150,8 @@ public final class Recorder implements AutoCloseable {
             encoder.input(input, nowNanos);
             try {
                 machine.handle(input, nowNanos, effects);
-            } catch (RuntimeException fault) {
-                thrown = fault;
+            } catch (RuntimeException e) {
+                thrown = e;
             }
             append(encoder.result(effects, machine.nextDeadlineNanos(), thrown), nowNanos);
             if (thrown != null) throw thrown;
@@ -166,11 +166,11 @@ public final class Recorder implements AutoCloseable {
     private void append(ByteBuffer record, long nowNanos) {
         synchronized (lock) {
             if (closed) return;
-            boolean old = nowNanos - block.bornNanos > MOST_MILLIS * 1_000_000;
-            if (block.inputs > 0 && (old || record.remaining() > block.bytes.remaining())) handOver(MOST_BLOCKS);
+            boolean old = nowNanos - block.startNanos > MAX_BUFFER_MILLIS * 1_000_000;
+            if (block.inputs > 0 && (old || record.remaining() > block.bytes.remaining())) enqueueBlock(MAX_BLOCKS);
             if (block.inputs == 0) {
                 block.firstInput = inputs;
-                block.bornNanos = nowNanos;
+                block.startNanos = nowNanos;
             }
             put(record);
             block.inputs++;
@@ -180,23 +180,22 @@ public final class Recorder implements AutoCloseable {
 
     private void put(ByteBuffer record) {
         if (record.remaining() > block.bytes.remaining()) {
-            // The record is larger than a block, which may already contain a gap. The block grows and is not used
-            // again.
+            // The record is larger than a block. Grow the block, keeping any gap record in it; it will not be reused.
             ByteBuffer larger = ByteBuffer.allocate(block.bytes.position() + record.remaining());
             block.bytes = larger.put(block.bytes.flip());
         }
         block.bytes.put(record);
     }
 
-    /** Queues the present block. If the queue is full, drops its contents and starts the next one with a gap. */
-    private void handOver(int mostBlocks) {
+    /** Queues the current block. If the queue is full, drops the block and starts the next one with a gap record. */
+    private void enqueueBlock(int maxBlocks) {
         Block done = block;
-        if (failure != null || full.size() >= mostBlocks) {
+        if (failure != null || full.size() >= maxBlocks) {
             lost += done.inputs;
             done.missing += done.inputs;
             done.inputs = 0;
             done.bytes.clear();
-            done.bytes.put(notes.gap(done.missing));
+            done.bytes.put(markerEncoder.gap(done.missing));
             return;
         }
         full.add(done);
@@ -211,10 +210,10 @@ public final class Recorder implements AutoCloseable {
         for (Block next; (next = next()) != null; ) {
             try {
                 int sizeBytes = next.bytes.flip().remaining();
-                ring.write(next.bytes, next.firstInput - next.missing);
+                segments.write(next.bytes, next.firstInput - next.missing);
                 done(next, sizeBytes);
             } catch (IOException failed) {
-                LOG.warn("{}: recording to {} ends here", name, ring.folder(), failed);
+                LOG.warn("{}: recording to {} stopped after a write error", name, segments.folder(), failed);
                 fail(failed, next);
             }
         }
@@ -251,10 +250,10 @@ public final class Recorder implements AutoCloseable {
         }
     }
 
-    /** Waits until everything recorded so far is written. The machine's thread must not call this. */
+    /** Blocks until everything recorded so far is written. Must not be called on the event loop. */
     public void flush() {
         synchronized (lock) {
-            if (!closed && block.inputs > 0) handOver(Integer.MAX_VALUE);
+            if (!closed && block.inputs > 0) enqueueBlock(Integer.MAX_VALUE);
         }
         awaitWritten();
     }
@@ -265,8 +264,8 @@ public final class Recorder implements AutoCloseable {
             while (draining) {
                 try {
                     lock.wait();
-                } catch (InterruptedException stop) {
-                    interrupted = true; // the disk will finish soon
+                } catch (InterruptedException e) {
+                    interrupted = true; // restored below; the write finishes soon
                 }
             }
         }
@@ -279,16 +278,16 @@ public final class Recorder implements AutoCloseable {
         synchronized (lock) {
             if (!closed) {
                 closed = true;
-                put(notes.end(inputs));
+                put(markerEncoder.end(inputs));
                 if (block.inputs == 0) block.firstInput = inputs;
-                handOver(Integer.MAX_VALUE);
+                enqueueBlock(Integer.MAX_VALUE);
             }
         }
         awaitWritten();
         try {
-            ring.close();
+            segments.close();
         } catch (IOException failed) {
-            LOG.warn("{}: closing the recording", name, failed);
+            LOG.warn("{}: failed to close the recording", name, failed);
         }
     }
 }

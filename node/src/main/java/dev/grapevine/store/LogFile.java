@@ -5,30 +5,30 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Appends batches of {@link Records} to one file. */
+/** Appends batches of {@link RecordCodec} to one file. */
 final class LogFile implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 16;
 
     private final Disk.Output out;
-    private final Records records;
-    private long size; // up to the end of the last whole batch
-    private boolean isForced;
+    private final RecordCodec records;
+    private long size; // up to the end of the last complete batch
+    private boolean isSynced;
     private boolean isBroken;
     private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private LogFile(Disk.Output out, long id, long size) {
         this.out = out;
-        records = new Records(id);
+        records = new RecordCodec(id);
         this.size = size;
     }
 
     static LogFile create(Disk disk, String name, long id) throws IOException {
-        LogFile file = new LogFile(disk.create(name), id, Records.FILE_HEAD_BYTES);
-        file.buffer.put(Records.fileHead(id));
+        LogFile file = new LogFile(disk.create(name), id, RecordCodec.FILE_HEADER_BYTES);
+        file.buffer.put(RecordCodec.fileHeader(id));
         return file;
     }
 
-    /** Continues a file after its first {@code length} bytes. */
+    /** Truncates a file to {@code length} bytes and opens it for appending. */
     static LogFile append(Disk disk, String name, long id, long length) throws IOException {
         return new LogFile(disk.append(name, length), id, length);
     }
@@ -41,67 +41,68 @@ final class LogFile implements AutoCloseable {
         return size;
     }
 
-    /** Whether the file can no longer be written. */
+    /** Returns whether the file is unusable after an I/O error. */
     boolean isBroken() {
         return isBroken;
     }
 
     /**
-     * Appends changes, null for a removal. A reader later accepts all or none of them.
+     * Appends a batch of changes atomically; a null value is a delete.
      *
-     * @throws IOException if they are not written; the file is then as it was before, or broken
+     * @throws IOException if the write fails; the file is then rolled back, or marked as broken
      */
     void append(Map<Key, byte @Nullable []> changes) throws IOException {
         if (changes.isEmpty()) return;
         long added = 0;
-        int left = changes.size();
+        int remaining = changes.size();
         try {
             for (Map.Entry<Key, byte @Nullable []> change : changes.entrySet()) {
                 byte[] value = change.getValue();
-                int kind = (value == null ? Records.REMOVE : Records.PUT) | (--left > 0 ? Records.MORE : 0);
+                int kind = (value == null ? RecordCodec.REMOVE : RecordCodec.PUT)
+                        | (--remaining > 0 ? RecordCodec.MORE : 0);
                 added += write(kind, change.getKey().bytes(), value);
             }
             flush();
             size += added;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             buffer.clear();
             try {
                 out.truncate(size);
-            } catch (IOException worse) {
-                failed.addSuppressed(worse);
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
                 isBroken = true;
             }
-            throw failed;
+            throw e;
         }
     }
 
-    /** Marks the end of the file's initial contents, and forces them to disk. */
-    void end() throws IOException {
-        isForced = true; // nobody reads the file before it is forced
-        size += write(Records.END, Records.fileHead(id()), null);
+    /** Marks the end of the initial snapshot and fsyncs the file. */
+    void endSnapshot() throws IOException {
+        isSynced = true; // the file is only renamed into place after the fsync
+        size += write(RecordCodec.END, RecordCodec.fileHeader(id()), null);
         flush();
-        force();
+        fsync();
     }
 
-    /** Everything appended before survives a power failure once this returns. */
-    void force() throws IOException {
+    /** Fsyncs the file. */
+    void fsync() throws IOException {
         try {
-            out.force();
-            isForced = true;
-        } catch (IOException failed) {
-            isBroken = true; // the system may have dropped unwritten data: only a new file is safe
-            throw failed;
+            out.fsync();
+            isSynced = true;
+        } catch (IOException e) {
+            isBroken = true; // a failed fsync may drop dirty pages, so only a new file is safe
+            throw e;
         }
     }
 
     private int write(int kind, byte[] key, byte @Nullable [] value) throws IOException {
-        int size = Records.sizeBytes(key, value);
+        int size = RecordCodec.sizeBytes(key, value);
         if (size > buffer.remaining()) {
             flush();
             if (size > buffer.capacity()) buffer = ByteBuffer.allocate(size);
         }
-        records.write(buffer, isForced ? kind | Records.FORCED : kind, key, value);
-        isForced = false;
+        records.write(buffer, isSynced ? kind | RecordCodec.SYNCED : kind, key, value);
+        isSynced = false;
         return size;
     }
 
@@ -111,12 +112,15 @@ final class LogFile implements AutoCloseable {
         buffer.clear();
     }
 
-    /** If everything was forced, leaves a mark of that, so that a reader can recognise later damage. */
+    /**
+     * Closes the file. If everything is fsynced, first writes a marker that lets recovery tell later corruption from a
+     * torn write.
+     */
     @Override
     public void close() throws IOException {
         try {
-            if (isForced && !isBroken) {
-                write(Records.END, Records.fileHead(id()), null);
+            if (isSynced && !isBroken) {
+                write(RecordCodec.END, RecordCodec.fileHeader(id()), null);
                 flush();
             }
         } finally {

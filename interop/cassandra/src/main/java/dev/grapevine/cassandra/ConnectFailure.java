@@ -6,8 +6,7 @@ import dev.grapevine.core.CloseReason;
 public enum ConnectFailure {
     REFUSED("connection refused; gossip uses the storage port, usually 7000"),
     UNREACHABLE("unreachable"),
-    HANDSHAKE_FAILED("handshake failed: only one side uses TLS, or this is not the storage port of"
-            + " Cassandra"),
+    HANDSHAKE_FAILED("handshake failed: only one side uses TLS, or this is not the storage port of" + " Cassandra"),
     TLS_REQUIRED("the node uses TLS but this observer does not"),
     UNSUPPORTED_VERSION("unsupported messaging version; Cassandra 4.0 or later is required"),
     NO_ECHO("no response: the node cannot connect back to this observer's address, or the local"

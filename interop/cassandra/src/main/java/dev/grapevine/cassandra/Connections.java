@@ -1,9 +1,9 @@
 package dev.grapevine.cassandra;
 
 import dev.grapevine.cassandra.wire.Accept;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.FrameReader;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.CloseReason;
@@ -135,7 +135,8 @@ final class Connections {
             outbound.put(target, connection);
             byStream.put(connection.stream, connection);
             effects.add(new Effect.OpenStream(connection.stream, to, CONNECT_NANOS));
-            handshakes.set(connection.stream, nowNanos + CONNECT_NANOS + HANDSHAKE_NANOS); // allow for a TLS handshake first
+            handshakes.set(
+                    connection.stream, nowNanos + CONNECT_NANOS + HANDSHAKE_NANOS); // allow for a TLS handshake first
         }
         if (connection.open) effects.add(new Effect.WriteStream(connection.stream, bytes));
         else if (connection.queued.size() < MAX_QUEUED_MESSAGES) connection.queued.add(bytes);
@@ -180,7 +181,9 @@ final class Connections {
         handshakes.cancel(connection.stream);
         ConnectFailure failure;
         try {
-            failure = Accept.decode(connection.acceptBuffer.flip()).isUsable() ? null : ConnectFailure.UNSUPPORTED_VERSION;
+            failure = Accept.decode(connection.acceptBuffer.flip()).isUsable()
+                    ? null
+                    : ConnectFailure.UNSUPPORTED_VERSION;
         } catch (MalformedPacketException e) {
             rejected++;
             failure = ConnectFailure.HANDSHAKE_FAILED;
@@ -207,7 +210,8 @@ final class Connections {
                 long before = rejected;
                 reader.read(bytes, message -> {
                     listener.onMessage(from, message);
-                    if (rejected - before > MAX_REJECTED_PER_READ) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
+                    if (rejected - before > MAX_REJECTED_PER_READ)
+                        throw new MalformedPacketException(Reason.TOO_LARGE, 0);
                 });
             } finally {
                 bufferedBytes += reader.bufferedBytes();

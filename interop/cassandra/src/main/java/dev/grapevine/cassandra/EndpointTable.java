@@ -77,7 +77,8 @@ final class EndpointTable {
     }
 
     private void add(Address address, EndpointState state, Address from) {
-        EndpointEntry endpointEntry = new EndpointEntry(address, state, evidence(from, "listed in the response from " + from), nowNanos);
+        EndpointEntry endpointEntry =
+                new EndpointEntry(address, state, evidence(from, "listed in the response from " + from), nowNanos);
         entries.put(address, endpointEntry);
         totalChars += state.length();
         Integer removedGeneration = removedGenerations.remove(address);
@@ -117,7 +118,10 @@ final class EndpointTable {
         if (heartbeatAdvanced && !restarted) {
             endpointEntry.heartbeatAdvanced = true;
             if (trustsHeartbeats)
-                markUp(endpointEntry, from, "its heartbeat advanced from " + before.heartbeat() + " to " + after.heartbeat());
+                markUp(
+                        endpointEntry,
+                        from,
+                        "its heartbeat advanced from " + before.heartbeat() + " to " + after.heartbeat());
         }
     }
 
@@ -144,7 +148,8 @@ final class EndpointTable {
                     oldValue,
                     newValue,
                     evidence(
-                            from, from + " has it as version " + entry.getValue().version())));
+                            from,
+                            from + " has it as version " + entry.getValue().version())));
         }
     }
 
@@ -197,7 +202,8 @@ final class EndpointTable {
         if (endpointEntry.liveness == Liveness.DOWN) return;
         double phi = endpointEntry.detector.phi(nowNanos);
         double seconds = endpointEntry.detector.silentNanos(nowNanos) / 1e9;
-        boolean neverAdvanced = !endpointEntry.heartbeatAdvanced && nowNanos - endpointEntry.sinceNanos >= HEARTBEAT_TIMEOUT_NANOS;
+        boolean neverAdvanced =
+                !endpointEntry.heartbeatAdvanced && nowNanos - endpointEntry.sinceNanos >= HEARTBEAT_TIMEOUT_NANOS;
         if (phi > phiThreshold)
             markDown(
                     endpointEntry,

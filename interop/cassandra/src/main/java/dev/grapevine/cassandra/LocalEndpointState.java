@@ -1,11 +1,11 @@
 package dev.grapevine.cassandra;
 
 import dev.grapevine.cassandra.wire.ApplicationState;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.cassandra.wire.VersionedValue;

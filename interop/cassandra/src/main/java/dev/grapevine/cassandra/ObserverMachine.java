@@ -1,9 +1,9 @@
 package dev.grapevine.cassandra;
 
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.core.Address;
@@ -164,7 +164,10 @@ public final class ObserverMachine implements Machine {
             Peer peer = peers.get(entry.address);
             ConnectFailure failure = peer == null ? null : peer.failure;
             if (isIsolated && failure != ConnectFailure.REFUSED) continue;
-            table.interpret(entry, settings.address(), failure == ConnectFailure.REFUSED || failure == ConnectFailure.UNREACHABLE);
+            table.interpret(
+                    entry,
+                    settings.address(),
+                    failure == ConnectFailure.REFUSED || failure == ConnectFailure.UNREACHABLE);
         }
     }
 

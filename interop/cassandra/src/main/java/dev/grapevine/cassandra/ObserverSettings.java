@@ -27,7 +27,8 @@ public record ObserverSettings(
             throw new IllegalArgumentException("address must have a specific host and port: " + address);
         for (Address contact : contacts)
             if (contact.port() == address.port())
-                throw new IllegalArgumentException("address must not use the storage port " + address.port() + ": a node might later be started at the same address");
+                throw new IllegalArgumentException("address must not use the storage port " + address.port()
+                        + ": a node might later be started at the same address");
     }
 
     /** Returns the settings of a passive observer for a cluster with the default partitioner. */

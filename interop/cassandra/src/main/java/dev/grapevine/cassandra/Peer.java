@@ -73,7 +73,8 @@ final class Peer {
     ClusterSnapshot.View view(EndpointTable table, long nowNanos) {
         Set<Address> down = new LinkedHashSet<>();
         for (EndpointEntry endpoint : table.all()) {
-            long seconds = (nowNanos - endpoint.lastHeartbeatNanos) / 1_000_000_000 + behind.getOrDefault(endpoint.address, 0);
+            long seconds =
+                    (nowNanos - endpoint.lastHeartbeatNanos) / 1_000_000_000 + behind.getOrDefault(endpoint.address, 0);
             if (endpoint.mayBeUp() && seconds >= CONVICTION_SECONDS && !endpoint.address.equals(identity))
                 down.add(endpoint.address);
         }

@@ -31,9 +31,11 @@ public final class TokenRing {
             for (BigInteger token : endpoint.tokens()) {
                 Endpoint other = owners.get(token);
                 if (other != null && !other.address().equals(endpoint.address()))
-                    tokenCollisions.computeIfAbsent(token, key -> new LinkedHashSet<>(List.of(other.address())))
+                    tokenCollisions
+                            .computeIfAbsent(token, key -> new LinkedHashSet<>(List.of(other.address())))
                             .add(endpoint.address());
-                if (other == null || endpoint.state().generation() > other.state().generation()) owners.put(token, endpoint);
+                if (other == null
+                        || endpoint.state().generation() > other.state().generation()) owners.put(token, endpoint);
             }
         }
         for (Endpoint endpoint : owners.values()) {
@@ -67,19 +69,23 @@ public final class TokenRing {
         for (Map.Entry<String, Integer> entry : factors.entrySet()) {
             String dataCenter = entry.getKey();
             int factor = entry.getValue();
-            int missing = Math.min(factor, nodes.getOrDefault(dataCenter, Set.of()).size());
+            int missing =
+                    Math.min(factor, nodes.getOrDefault(dataCenter, Set.of()).size());
             if (missing > 0)
                 placements.put(
                         dataCenter,
                         new Placement(
                                 missing,
-                                factor - racks.getOrDefault(dataCenter, Set.of()).size()));
+                                factor
+                                        - racks.getOrDefault(dataCenter, Set.of())
+                                                .size()));
         }
         Set<Address> replicas = new LinkedHashSet<>();
         for (Endpoint endpoint : ownersFrom(token)) {
             if (placements.isEmpty()) break;
             Placement dataCenter = placements.get(endpoint.dataCenter());
-            if (dataCenter == null || replicas.contains(endpoint.address()) || !dataCenter.tryAdd(endpoint.rack())) continue;
+            if (dataCenter == null || replicas.contains(endpoint.address()) || !dataCenter.tryAdd(endpoint.rack()))
+                continue;
             replicas.add(endpoint.address());
             if (dataCenter.missing == 0) placements.remove(endpoint.dataCenter());
         }

@@ -1,9 +1,9 @@
 package dev.grapevine.cassandra;
 
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.cassandra.wire.VersionedValue;
@@ -118,7 +118,8 @@ public final class MemberMachine implements Machine {
                 && (!reachedSeed || live.size() < seeds.size())
                 && (live.isEmpty() || random.nextDouble() * known < seeds.size()))
             sendSyn(seeds.get(random.nextInt(seeds.size())));
-        if (nowNanos >= noConvictionsUntilNanos) for (EndpointEntry entry : table.all()) table.interpret(entry, settings.address(), false);
+        if (nowNanos >= noConvictionsUntilNanos)
+            for (EndpointEntry entry : table.all()) table.interpret(entry, settings.address(), false);
     }
 
     private void sendSyn(Address to) {

@@ -1,9 +1,9 @@
 package dev.grapevine.cassandra;
 
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Verb;
 import dev.grapevine.core.Address;
@@ -42,7 +42,8 @@ final class ScriptedNode {
     List<Effect> handle(Input input) {
         effects.clear();
         observer.handle(input, nowNanos, effects);
-        for (Effect effect : effects.list()) if (effect instanceof Effect.Publish(CassandraEvent event)) events.add(event);
+        for (Effect effect : effects.list())
+            if (effect instanceof Effect.Publish(CassandraEvent event)) events.add(event);
         return List.copyOf(effects.list());
     }
 

@@ -49,7 +49,8 @@ class TokenRingTest {
         TreeMap<Integer, VersionedValue> state = new TreeMap<>();
         values.forEach((key, value) -> state.put(key.ordinal(), new VersionedValue(value, 1)));
         Address parsed = Address.parse(address, 7000);
-        return new Endpoint(parsed, new EndpointState(generation, 1, state), Liveness.UP, new Evidence(parsed, 0, ""), 0);
+        return new Endpoint(
+                parsed, new EndpointState(generation, 1, state), Liveness.UP, new Evidence(parsed, 0, ""), 0);
     }
 
     private static String lastOctets(List<Address> replicas) {
@@ -84,7 +85,8 @@ class TokenRingTest {
                 case "key" -> {
                     TokenRing ring = new TokenRing(nodes);
                     BigInteger token = new BigInteger(words[1]);
-                    assertThat("nts=" + lastOctets(ring.replicas(token, factors))).isEqualTo(words[2]);
+                    assertThat("nts=" + lastOctets(ring.replicas(token, factors)))
+                            .isEqualTo(words[2]);
                     assertThat("simple2=" + lastOctets(ring.replicas(token, 2))).isEqualTo(words[3]);
                     compared++;
                 }

@@ -3,13 +3,13 @@ package dev.grapevine.cassandra;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cassandra.wire.Accept;
+import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Digest;
 import dev.grapevine.cassandra.wire.EndpointState;
 import dev.grapevine.cassandra.wire.FrameReader;
 import dev.grapevine.cassandra.wire.Framing;
 import dev.grapevine.cassandra.wire.Gossip;
 import dev.grapevine.cassandra.wire.Initiate;
-import dev.grapevine.cassandra.wire.ConnectionType;
 import dev.grapevine.cassandra.wire.Message;
 import dev.grapevine.cassandra.wire.Vectors;
 import dev.grapevine.cassandra.wire.Verb;
@@ -38,7 +38,8 @@ class UntrustedInputTest {
                 .contains(new Effect.CloseStream(script.streams));
         assertThat(script.send(
                         script.accept(),
-                        Initiate.of(ScriptedNode.SELF.withPort(1), ConnectionType.URGENT).encode()))
+                        Initiate.of(ScriptedNode.SELF.withPort(1), ConnectionType.URGENT)
+                                .encode()))
                 .as("an unknown sender")
                 .containsExactly(new Effect.CloseStream(script.streams));
         assertThat(script.send(script.accept(), Vectors.bytes("v12-initiate-streaming")))
@@ -69,7 +70,8 @@ class UntrustedInputTest {
     @Test
     void ignoresUnsolicitedGossip() {
         long stream = script.accept();
-        script.send(stream, Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
+        script.send(
+                stream, Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
         Map<Address, EndpointState> states =
                 Map.of(ScriptedNode.NODE, new EndpointState(1_796_000_000, 5, new TreeMap<>()));
         script.send(
@@ -96,7 +98,8 @@ class UntrustedInputTest {
         List<Long> open = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             long stream = script.accept();
-            script.send(stream, Initiate.of(ScriptedNode.NODE, ConnectionType.LARGE).encode());
+            script.send(
+                    stream, Initiate.of(ScriptedNode.NODE, ConnectionType.LARGE).encode());
             boolean closed = false;
             for (int offset = 0; offset < large.limit() && !closed; offset += 1 << 20)
                 closed = script.send(stream, large.slice(offset, Math.min(1 << 20, large.limit() - offset)))
@@ -142,7 +145,8 @@ class UntrustedInputTest {
     @Test
     void rejectsAGenerationFromTheFarFuture() {
         long stream = script.accept();
-        script.send(stream, Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
+        script.send(
+                stream, Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
         Map<Address, EndpointState> states =
                 Map.of(ScriptedNode.NODE, new EndpointState(Integer.MAX_VALUE, 5, new TreeMap<>()));
         script.send(
@@ -167,7 +171,9 @@ class UntrustedInputTest {
             });
         for (int i = 0; i < 5_000; i++) {
             long stream = script.accept();
-            script.send(stream, Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
+            script.send(
+                    stream,
+                    Initiate.of(ScriptedNode.NODE, ConnectionType.URGENT).encode());
             byte[] payload = payloads.get(random.nextInt(payloads.size())).clone();
             for (int flips = random.nextInt(5); flips > 0; flips--)
                 payload[random.nextInt(payload.length)] = (byte) random.nextInt();

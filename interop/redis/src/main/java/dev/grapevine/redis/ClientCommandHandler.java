@@ -154,7 +154,8 @@ final class ClientCommandHandler {
             default -> 1;
         };
         if (key == 0 || key >= command.size()) {
-            resp.error("ERR '" + name.toLowerCase(Locale.ROOT) + "' is not supported by an observer, which has no data");
+            resp.error(
+                    "ERR '" + name.toLowerCase(Locale.ROOT) + "' is not supported by an observer, which has no data");
             return;
         }
         int slot = Slots.of(command.get(key).getBytes(StandardCharsets.ISO_8859_1));
@@ -205,8 +206,7 @@ final class ClientCommandHandler {
                 resp.ok();
             }
             // redis-cli sends SETSLOT NODE to every master after a migration. This node learns it from the new owner.
-            case "SETSLOT" ->
-                okOrError(resp, word(command, 3).equals("NODE") ? null : "an observer cannot own slots");
+            case "SETSLOT" -> okOrError(resp, word(command, 3).equals("NODE") ? null : "an observer cannot own slots");
             default -> resp.error("ERR '" + subcommand + "' is not supported by an observer. Try another node.");
         }
     }
@@ -288,7 +288,11 @@ final class ClientCommandHandler {
             }
             resp.array(2 + nodes.size()).number(from).number(end - 1);
             for (ClusterNode member : nodes)
-                resp.array(4).bulk(host(member)).number(member.port).bulk(member.id).map(0);
+                resp.array(4)
+                        .bulk(host(member))
+                        .number(member.port)
+                        .bulk(member.id)
+                        .map(0);
         });
     }
 
@@ -317,7 +321,10 @@ final class ClientCommandHandler {
                 resp.bulk("ip").bulk(host(member)).bulk("endpoint").bulk(host(member));
                 resp.bulk("role").bulk(member.isMaster() ? "master" : "replica");
                 resp.bulk("replication-offset").number(member.offset).bulk("health");
-                resp.bulk(member.is(Flags.FAIL) ? "fail" : member.isMaster() || member.offset != 0 ? "online" : "loading");
+                resp.bulk(
+                        member.is(Flags.FAIL)
+                                ? "fail"
+                                : member.isMaster() || member.offset != 0 ? "online" : "loading");
             }
         }
     }
@@ -330,7 +337,10 @@ final class ClientCommandHandler {
         }
         resp.array(links.size());
         for (Link entry : links) {
-            resp.map(3).bulk("direction").bulk(entry.isOutbound() ? "to" : "from").bulk("node");
+            resp.map(3)
+                    .bulk("direction")
+                    .bulk(entry.isOutbound() ? "to" : "from")
+                    .bulk("node");
             resp.bulk(entry.node == null ? "" : entry.node.id);
             resp.bulk("create-time").number(context.toEpochMillis(entry.openedAt));
         }

@@ -112,7 +112,8 @@ final class Election {
         Cluster cluster = context.cluster;
         ClusterNode self = cluster.self;
         ClusterNode master = self.master;
-        if (master == null || !requestSent || header.currentEpoch() < epoch || context.now() - startAt > authTimeout()) return;
+        if (master == null || !requestSent || header.currentEpoch() < epoch || context.now() - startAt > authTimeout())
+            return;
         if (!voter.isVoting()) return;
         votes.add(voter.id);
         if (votes.size() < cluster.quorum()) return;

@@ -25,12 +25,13 @@ final class EventHistory {
     }
 
     void record(Kind kind, ClusterNode node, String message, List<String> evidence) {
-        ClusterEvent event =
-                new ClusterEvent(context.toEpochMillis(context.now()), kind, node.name(), message, List.copyOf(evidence));
+        ClusterEvent event = new ClusterEvent(
+                context.toEpochMillis(context.now()), kind, node.name(), message, List.copyOf(evidence));
         ArrayDeque<ClusterEvent> history = histories.computeIfAbsent(node.id, id -> new ArrayDeque<>());
         history.add(event);
         if (history.size() > MAX_EVENTS) history.remove();
-        if (histories.size() > MAX_NODES) histories.remove(histories.keySet().iterator().next());
+        if (histories.size() > MAX_NODES)
+            histories.remove(histories.keySet().iterator().next());
         context.add(new Effect.Publish(event));
     }
 

@@ -49,7 +49,8 @@ final class FailureDetector {
 
     private void connect(ClusterNode node) {
         long now = context.now();
-        if (node.is(Flags.HANDSHAKE) && now - node.createdAt > Math.max(context.nodeTimeout(), MIN_HANDSHAKE_TIMEOUT_MILLIS)) {
+        if (node.is(Flags.HANDSHAKE)
+                && now - node.createdAt > Math.max(context.nodeTimeout(), MIN_HANDSHAKE_TIMEOUT_MILLIS)) {
             context.gossip.forget(node, 0, "handshake timed out");
             return;
         }
@@ -80,7 +81,8 @@ final class FailureDetector {
                 Kind.SUSPECTED,
                 node,
                 "this node suspects " + node.name(),
-                List.of("no pong for the ping sent at " + EventHistory.formatTime(context.toEpochMillis(node.pingSent))));
+                List.of("no pong for the ping sent at "
+                        + EventHistory.formatTime(context.toEpochMillis(node.pingSent))));
     }
 
     void ping(ClusterNode node) {
@@ -147,8 +149,8 @@ final class FailureDetector {
     void onPong(ClusterNode node) {
         node.pongReceived = context.now();
         node.pingSent = 0;
-        boolean recovered =
-                node.is(Flags.FAIL) && (node.slots.isEmpty() || context.now() - node.failedAt > 2 * context.nodeTimeout());
+        boolean recovered = node.is(Flags.FAIL)
+                && (node.slots.isEmpty() || context.now() - node.failedAt > 2 * context.nodeTimeout());
         if (!recovered && !node.is(Flags.PFAIL)) return;
         node.clear(Flags.PFAIL);
         if (recovered) node.clear(Flags.FAIL);
@@ -178,7 +180,8 @@ final class FailureDetector {
                         List.of(sender.name() + " was the last one"));
             return;
         }
-        node.failureReports.put(sender.id, new FailureReport(isNew || before == null ? now : before.since(), now, flags, pingSentAt));
+        node.failureReports.put(
+                sender.id, new FailureReport(isNew || before == null ? now : before.since(), now, flags, pingSentAt));
         if (isNew && !node.is(Flags.FAIL))
             context.events.record(
                     Kind.SUSPECTED,
@@ -228,7 +231,8 @@ final class FailureDetector {
         node.failureReports.forEach((id, report) -> {
             ClusterNode reporter = context.cluster.find(id);
             if (reporter != null && report.flags() != 0)
-                descriptions.add(reporter.name() + " has suspected it since " + EventHistory.formatTime(context.toEpochMillis(report.since())));
+                descriptions.add(reporter.name() + " has suspected it since "
+                        + EventHistory.formatTime(context.toEpochMillis(report.since())));
         });
         return descriptions;
     }
@@ -239,7 +243,8 @@ final class FailureDetector {
         for (ClusterNode peer : context.cluster.nodes()) {
             if (peer.is(Flags.FAIL)) continue; // no further warning needed
             if (!peer.is(Flags.HANDSHAKE)) warnIfOverdue(warnings, null, peer, peer.pingSent);
-            peer.failureReports.forEach((id, report) -> warnIfOverdue(warnings, context.cluster.find(id), peer, report.pingSentAt()));
+            peer.failureReports.forEach(
+                    (id, report) -> warnIfOverdue(warnings, context.cluster.find(id), peer, report.pingSentAt()));
         }
         return warnings;
     }

@@ -79,7 +79,8 @@ final class GossipSection {
             if (node == null) addNode(sender, entry);
             else updateNode(sender, node, entry);
         }
-        for (Extension extension : gossip.extensions()) if (extension.type() == Extension.FORGOTTEN) onForgottenNode(sender, extension);
+        for (Extension extension : gossip.extensions())
+            if (extension.type() == Extension.FORGOTTEN) onForgottenNode(sender, extension);
         applyExtensions(sender, gossip.extensions());
     }
 
@@ -96,7 +97,10 @@ final class GossipSection {
         if (node.is(Flags.FAIL)) node.failedAt = context.now();
         context.cluster.add(node);
         context.events.record(
-                Kind.JOINED, node, node.name() + " belongs to the cluster", List.of(sender.name() + " lists it in gossip"));
+                Kind.JOINED,
+                node,
+                node.name() + " belongs to the cluster",
+                List.of(sender.name() + " lists it in gossip"));
     }
 
     private void updateNode(ClusterNode sender, ClusterNode node, Entry entry) {
@@ -151,7 +155,8 @@ final class GossipSection {
         sender.hostname = "";
         for (Extension extension : extensions)
             switch (extension.type()) {
-                case Extension.HOSTNAME -> sender.hostname = extension.text().matches("[\\w.-]*") ? extension.text() : "";
+                case Extension.HOSTNAME ->
+                    sender.hostname = extension.text().matches("[\\w.-]*") ? extension.text() : "";
                 case Extension.SHARD -> {
                     sender.announcesShard = true;
                     if (extension.id().equals(sender.shard) || !extension.id().matches(RedisSettings.ID)) continue;

@@ -113,8 +113,8 @@ final class LinkManager {
         for (Link link : new ArrayList<>(open.values())) {
             if (link.isOutbound()) continue;
             boolean isStuck = link.framer.hasPartialMessage() && now - link.receivedAt > context.nodeTimeout();
-            boolean isIdle =
-                    link.node == null && now - link.receivedAt > Math.max(UNIDENTIFIED_TIMEOUT_MILLIS, 4 * context.nodeTimeout());
+            boolean isIdle = link.node == null
+                    && now - link.receivedAt > Math.max(UNIDENTIFIED_TIMEOUT_MILLIS, 4 * context.nodeTimeout());
             if (isStuck || isIdle) close(link);
         }
     }

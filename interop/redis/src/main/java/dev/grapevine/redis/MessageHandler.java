@@ -35,7 +35,8 @@ final class MessageHandler {
         try {
             // Only members may send large payloads; otherwise thousands of unknown peers could each pin one in memory.
             for (ByteBuffer frame;
-                    (frame = link.framer.next(maxBytes, link.node == null ? MAX_MESSAGE_BYTES : MAX_PAYLOAD_BYTES)) != null; ) {
+                    (frame = link.framer.next(maxBytes, link.node == null ? MAX_MESSAGE_BYTES : MAX_PAYLOAD_BYTES))
+                            != null; ) {
                 read(link, frame);
                 if (context.links.find(stream) == null) return; // closed while handling the message
             }
@@ -55,7 +56,8 @@ final class MessageHandler {
         }
         Header header = message.header();
         context.count(LinkManager.typeName(message.body()) + "_received");
-        if (header != null) onMessage(link, header, message.body()); // peers never send us the light header, which we do not advertise
+        if (header != null)
+            onMessage(link, header, message.body()); // peers never send us the light header, which we do not advertise
     }
 
     private void onMessage(Link link, Header header, Message.Body body) {
@@ -120,7 +122,8 @@ final class MessageHandler {
             context.detector.onPing(sender);
             Address bus = busOf(link, header);
             if (!link.isOutbound() && bus.port() != 0)
-                context.gossip.updateAddress(sender, bus, header.port(), header.plainPort(), "reported by the node itself");
+                context.gossip.updateAddress(
+                        sender, bus, header.port(), header.plainPort(), "reported by the node itself");
         } else if (gossip.type() == GossipType.PONG && link.isOutbound()) {
             context.detector.onPong(sender);
         }
@@ -149,7 +152,8 @@ final class MessageHandler {
 
     /** Starts a handshake, unless one with the same address is in progress. */
     void meet(Address bus, int port, boolean sendMeet) {
-        for (ClusterNode existing : context.cluster.nodes()) if (existing.is(Flags.HANDSHAKE) && bus.equals(existing.bus)) return;
+        for (ClusterNode existing : context.cluster.nodes())
+            if (existing.is(Flags.HANDSHAKE) && bus.equals(existing.bus)) return;
         if (context.cluster.isFull() || context.cluster.hasTooManyHandshakes()) {
             context.count("unknown_peers_rejected");
             return;
@@ -167,7 +171,8 @@ final class MessageHandler {
             Address bus = pending.bus;
             context.gossip.forget(pending, 0, "");
             if (known != null && known != context.cluster.self && bus != null)
-                context.gossip.updateAddress(known, bus, header.port(), header.plainPort(), "it responds at that address");
+                context.gossip.updateAddress(
+                        known, bus, header.port(), header.plainPort(), "it responds at that address");
             return;
         }
         context.cluster.rename(pending, header.sender());
@@ -179,10 +184,7 @@ final class MessageHandler {
         applyHeader(pending, header);
         context.detector.onPong(pending);
         context.events.record(
-                Kind.JOINED,
-                pending,
-                pending.name() + " belongs to the cluster",
-                List.of("it responded to this node"));
+                Kind.JOINED, pending, pending.name() + " belongs to the cluster", List.of("it responded to this node"));
     }
 
     /** Handles a different node id at a member's address: the member was reset, or its address was reassigned. */

@@ -65,7 +65,8 @@ final class NodesConf {
         Cluster cluster = context.cluster;
         Map<ClusterNode, String> masters = new LinkedHashMap<>();
         Map<ClusterNode, BitSet> slots = new LinkedHashMap<>();
-        for (String line : text.lines().filter(candidate -> !candidate.isBlank()).toList()) {
+        for (String line :
+                text.lines().filter(candidate -> !candidate.isBlank()).toList()) {
             List<String> fields = new ArrayList<>(List.of(line.split(" ")));
             if (fields.getFirst().equals("vars")) {
                 cluster.currentEpoch = Long.parseLong(fields.get(fields.indexOf("currentEpoch") + 1));

@@ -117,7 +117,8 @@ public final class RedisMachine implements Machine {
         String error = null;
         switch (command) {
             case RedisCommand.Meet(Address bus) -> meet(bus, Math.max(0, bus.port() - BUS_OFFSET));
-            case RedisCommand.Client(List<String> arguments, boolean resp3) -> result = clients.handle(arguments, resp3);
+            case RedisCommand.Client(List<String> arguments, boolean resp3) ->
+                result = clients.handle(arguments, resp3);
             case RedisCommand.Forget(String node) -> error = forget(node);
             case RedisCommand.Members() -> result = members();
             case RedisCommand.OwnerOf(int slot) ->
@@ -192,7 +193,8 @@ public final class RedisMachine implements Machine {
         Map<String, String> reports = new LinkedHashMap<>();
         node.failureReports.forEach((id, report) -> {
             ClusterNode reporter = context.cluster.find(id);
-            if (reporter != null && report.flags() != 0) reports.put(reporter.name(), RedisMember.status(report.flags()));
+            if (reporter != null && report.flags() != 0)
+                reports.put(reporter.name(), RedisMember.status(report.flags()));
         });
         return new RedisMember(
                 node.id,

@@ -22,7 +22,8 @@ public record RedisSettings(String id, String ip, int port, int busPort, long ti
     public RedisSettings {
         if (!id.matches(ID)) throw new IllegalArgumentException("id must be 40 digits and lowercase letters: " + id);
         if (timeoutMillis < MIN_TIMEOUT_MILLIS)
-            throw new IllegalArgumentException("timeoutMillis must be at least " + MIN_TIMEOUT_MILLIS + ": " + timeoutMillis);
+            throw new IllegalArgumentException(
+                    "timeoutMillis must be at least " + MIN_TIMEOUT_MILLIS + ": " + timeoutMillis);
     }
 
     /** Returns the id of the node's initial shard: different from the node id, and stable across restarts. */

@@ -30,7 +30,8 @@ final class ReplicaMigration {
         if (self.master == null || orphan == null || context.slots.isDown()) return;
         if (maxReplicas < MIN_REPLICAS || count(self.master, null) < maxReplicas) return;
         // Each candidate decides independently; the one with the smallest id migrates.
-        for (ClusterNode node : context.cluster.nodes()) if (count(node, null) == maxReplicas && count(node, self) > 0) return;
+        for (ClusterNode node : context.cluster.nodes())
+            if (count(node, null) == maxReplicas && count(node, self) > 0) return;
         context.election.replicate(orphan);
     }
 
@@ -38,7 +39,8 @@ final class ReplicaMigration {
     private int count(ClusterNode master, @Nullable ClusterNode before) {
         int count = 0;
         for (ClusterNode replica : context.cluster.replicasOf(master))
-            if (!replica.is(Flags.PFAIL | Flags.FAIL) && (before == null || replica.id.compareTo(before.id) < 0)) count++;
+            if (!replica.is(Flags.PFAIL | Flags.FAIL) && (before == null || replica.id.compareTo(before.id) < 0))
+                count++;
         return count;
     }
 }

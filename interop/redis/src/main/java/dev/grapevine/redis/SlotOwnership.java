@@ -128,7 +128,8 @@ final class SlotOwnership {
     /** Runs once a second. Resharding moves thousands of slots one by one; they are reported as one event. */
     void tick() {
         updateClusterState();
-        if (context.now() - movedAt > MOVE_QUIET_MILLIS || context.now() - reportedAt > MAX_MOVE_REPORT_DELAY_MILLIS) reportMoves();
+        if (context.now() - movedAt > MOVE_QUIET_MILLIS || context.now() - reportedAt > MAX_MOVE_REPORT_DELAY_MILLIS)
+            reportMoves();
     }
 
     /** Publishes the pending slot moves. */
@@ -228,9 +229,7 @@ final class SlotOwnership {
             context.events.record(
                     Kind.COVERAGE,
                     context.cluster.self,
-                    missing == 0
-                            ? "all slots are covered"
-                            : missing + " of " + Slots.COUNT + " slots are not covered",
+                    missing == 0 ? "all slots are covered" : missing + " of " + Slots.COUNT + " slots are not covered",
                     uncoveredSlots());
     }
 

@@ -66,7 +66,8 @@ public final class Slots {
         String[] ends = range.split("-", 2);
         int from = Integer.parseInt(ends[0]);
         int last = Integer.parseInt(ends[ends.length - 1]);
-        if (from < 0 || last < from || last >= COUNT) throw new IllegalArgumentException("invalid slot range: " + range);
+        if (from < 0 || last < from || last >= COUNT)
+            throw new IllegalArgumentException("invalid slot range: " + range);
         to.set(from, last + 1);
     }
 }

@@ -47,16 +47,30 @@ class OperatorTest {
     private void handle(Input input) {
         effects.clear();
         observer.handle(input, nowMillis * MILLI, effects);
-        for (Effect effect : effects.list()) if (effect instanceof Effect.Publish(ClusterEvent event)) events.add(event);
+        for (Effect effect : effects.list())
+            if (effect instanceof Effect.Publish(ClusterEvent event)) events.add(event);
     }
 
     private void advance(long millis) {
         for (long end = nowMillis + millis; nowMillis < end; nowMillis += 100) handle(new Input.Tick());
     }
 
-    private void receive(long stream, String id, int port, GossipType type, BitSet slots, long epoch, int messageFlags) {
+    private void receive(
+            long stream, String id, int port, GossipType type, BitSet slots, long epoch, int messageFlags) {
         Header header = new Header(
-                port, epoch, epoch, 0, id, slots, master, "127.0.0.1", 0, port + 10_000, Flags.MASTER, false, messageFlags);
+                port,
+                epoch,
+                epoch,
+                0,
+                id,
+                slots,
+                master,
+                "127.0.0.1",
+                0,
+                port + 10_000,
+                Flags.MASTER,
+                false,
+                messageFlags);
         Gossip gossip = new Gossip(type, List.of(), List.of(), 0);
         handle(new Input.StreamBytes(stream, BusCodec.encode(new Message(header, gossip))));
     }

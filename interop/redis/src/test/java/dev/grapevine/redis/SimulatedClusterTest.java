@@ -1,9 +1,5 @@
 package dev.grapevine.redis;
 
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Event;
@@ -23,16 +19,20 @@ import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Simulates a cluster of our own nodes: three masters, three replicas and an observer. */
 class SimulatedClusterTest {
     private static final int MASTERS = 3;
     private static final int MEMBERS = 2 * MASTERS;
     private static final long TIMEOUT_MILLIS = 2_000;
-        private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Starts a node from the nodes.conf on its simulated disk, and saves changes to it. */
     private record Node(boolean isObserver, List<ClusterEvent> events) implements MachineFactory {
@@ -107,8 +107,8 @@ class SimulatedClusterTest {
                 if (host == changed || !host.isRunning()) continue;
                 ClusterNode other = context(host).cluster.self;
                 if (other.isVoting() && other.configEpoch == self.configEpoch && self.slots.intersects(other.slots))
-                    throw new AssertionError("seed " + sim.seed() + ": " + self.name() + " and " + other.name() + " own "
-                            + Slots.text(self.slots) + " in epoch " + self.configEpoch);
+                    throw new AssertionError("seed " + sim.seed() + ": " + self.name() + " and " + other.name()
+                            + " own " + Slots.text(self.slots) + " in epoch " + self.configEpoch);
             }
         }
 
@@ -171,10 +171,15 @@ class SimulatedClusterTest {
         testCluster.sim.crash(master);
         testCluster.await(
                 "another one owns the slots",
-                () -> TestCluster.context(testCluster.observer).slots.ownerOf(0).id.equals(TestCluster.context(ahead).cluster.self.id));
+                () -> TestCluster.context(testCluster.observer)
+                        .slots
+                        .ownerOf(0)
+                        .id
+                        .equals(TestCluster.context(ahead).cluster.self.id));
         assertThat(testCluster.seen)
                 .extracting(ClusterEvent::kind)
-                .containsSubsequence(Kind.SUSPECTED, Kind.FAILED, Kind.VOTES_REQUESTED, Kind.SLOTS_MOVED, Kind.PROMOTED);
+                .containsSubsequence(
+                        Kind.SUSPECTED, Kind.FAILED, Kind.VOTES_REQUESTED, Kind.SLOTS_MOVED, Kind.PROMOTED);
         ClusterEvent promoted = testCluster.seen.stream()
                 .filter(event -> event.kind() == Kind.PROMOTED)
                 .findFirst()
@@ -232,13 +237,17 @@ class SimulatedClusterTest {
                 "one replica has moved",
                 () -> TestCluster.context(testCluster.observer)
                                 .cluster
-                                .replicasOf(TestCluster.context(testCluster.observer).cluster.find(masters.get(2).id))
+                                .replicasOf(TestCluster.context(testCluster.observer)
+                                        .cluster
+                                        .find(masters.get(2).id))
                                 .size()
                         == 2);
         testCluster.sim.runFor(TIMEOUT);
         assertThat(TestCluster.context(testCluster.observer)
                         .cluster
-                        .replicasOf(TestCluster.context(testCluster.observer).cluster.find(masters.get(1).id)))
+                        .replicasOf(TestCluster.context(testCluster.observer)
+                                .cluster
+                                .find(masters.get(1).id)))
                 .hasSize(1);
     }
 
@@ -246,37 +255,40 @@ class SimulatedClusterTest {
         Long seed = Long.getLong("grapevine.seed");
         if (seed != null) return LongStream.of(seed);
         LongStream fixed = LongStream.rangeClosed(1, 10);
-        return Boolean.getBoolean("grapevine.nightly") ? LongStream.concat(fixed, new SplittableRandom().longs(100, 0, Long.MAX_VALUE)) : fixed;
+        return Boolean.getBoolean("grapevine.nightly")
+                ? LongStream.concat(fixed, new SplittableRandom().longs(100, 0, Long.MAX_VALUE))
+                : fixed;
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void crashesAndPartitionsNeverGiveASlotTwoOwnersInOneEpoch(long seed) {
-            TestCluster testCluster = new TestCluster(seed);
-            RandomGenerator random = testCluster.sim.random();
-            for (int step = 0; step < 8; step++) {
-                Host host = testCluster.members.get(random.nextInt(MEMBERS));
-                switch (random.nextInt(5)) {
-                    case 0 -> {
-                        if (host.isUp()) testCluster.sim.crash(host);
-                    }
-                    case 1 -> {
-                        if (host.isUp()) testCluster.sim.powerOff(host);
-                    }
-                    case 2 -> {
-                        int[] groups = new int[MEMBERS + 1];
-                        for (int i = 0; i < MEMBERS; i++) groups[i] = random.nextInt(2);
-                        testCluster.sim.network().heal().cut(new Cut.Groups(groups));
-                    }
-                    case 3 -> testCluster.sim.network().heal();
-                    default -> testCluster.sim.command(host, new RedisCommand.Failover());
+        TestCluster testCluster = new TestCluster(seed);
+        RandomGenerator random = testCluster.sim.random();
+        for (int step = 0; step < 8; step++) {
+            Host host = testCluster.members.get(random.nextInt(MEMBERS));
+            switch (random.nextInt(5)) {
+                case 0 -> {
+                    if (host.isUp()) testCluster.sim.crash(host);
                 }
-                if (random.nextBoolean()) for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
-                testCluster.sim.runFor(Duration.ofMillis(random.nextInt(12_000)));
+                case 1 -> {
+                    if (host.isUp()) testCluster.sim.powerOff(host);
+                }
+                case 2 -> {
+                    int[] groups = new int[MEMBERS + 1];
+                    for (int i = 0; i < MEMBERS; i++) groups[i] = random.nextInt(2);
+                    testCluster.sim.network().heal().cut(new Cut.Groups(groups));
+                }
+                case 3 -> testCluster.sim.network().heal();
+                default -> testCluster.sim.command(host, new RedisCommand.Failover());
             }
-            testCluster.sim.network().heal();
-            for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
-            testCluster.await("the cluster is whole again", testCluster::isConverged);
+            if (random.nextBoolean())
+                for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
+            testCluster.sim.runFor(Duration.ofMillis(random.nextInt(12_000)));
+        }
+        testCluster.sim.network().heal();
+        for (Host peer : testCluster.members) if (!peer.isUp()) testCluster.sim.restart(peer);
+        testCluster.await("the cluster is whole again", testCluster::isConverged);
     }
 
     @Test
@@ -285,11 +297,14 @@ class SimulatedClusterTest {
         testCluster.sim.runFor(TIMEOUT);
         BitSet none = new BitSet();
         for (Host peer : testCluster.members) {
-            ClusterNode observer = TestCluster.context(peer).cluster.find(TestCluster.context(testCluster.observer).cluster.self.id);
+            ClusterNode observer =
+                    TestCluster.context(peer).cluster.find(TestCluster.context(testCluster.observer).cluster.self.id);
             assertThat(observer.slots).isEqualTo(none);
             assertThat(observer.is(Flags.PFAIL | Flags.FAIL)).isFalse();
         }
-        assertThat(testCluster.seen).extracting(ClusterEvent::kind).doesNotContain(Kind.SUSPECTED, Kind.FAILED, Kind.EVICTED);
+        assertThat(testCluster.seen)
+                .extracting(ClusterEvent::kind)
+                .doesNotContain(Kind.SUSPECTED, Kind.FAILED, Kind.EVICTED);
         assertThat(TestCluster.context(testCluster.observer).metrics)
                 .doesNotContainKeys("fail_sent", "auth-req_sent", "auth-ack_sent", "update_sent");
     }
@@ -299,7 +314,8 @@ class SimulatedClusterTest {
         TestCluster testCluster = new TestCluster(3);
         Host second = testCluster.sim.add(new Node(true, new ArrayList<>()));
         testCluster.sim.runFor(Duration.ofMillis(1));
-        testCluster.sim.command(second, new RedisCommand.Meet(testCluster.members.getFirst().address()));
+        testCluster.sim.command(
+                second, new RedisCommand.Meet(testCluster.members.getFirst().address()));
         testCluster.sim.runFor(Duration.ofSeconds(10));
         Host replica = testCluster.members.getLast();
         String id = TestCluster.context(replica).cluster.self.id;
@@ -308,7 +324,8 @@ class SimulatedClusterTest {
         List<Host> others = testCluster.members.subList(0, MEMBERS - 1);
         for (Host peer : others) testCluster.sim.command(peer, new RedisCommand.Forget(id));
         testCluster.sim.runFor(TIMEOUT); // at least twice the blacklist time
-        for (Host peer : others) assertThat(TestCluster.context(peer).cluster.find(id)).isNull();
+        for (Host peer : others)
+            assertThat(TestCluster.context(peer).cluster.find(id)).isNull();
         assertThat(TestCluster.context(second).cluster.find(id))
                 .as("the observers did not get CLUSTER FORGET")
                 .isNotNull();
@@ -319,6 +336,7 @@ class SimulatedClusterTest {
         List<Host> rest = testCluster.members.subList(0, MEMBERS - 2);
         for (Host peer : rest) testCluster.sim.command(peer, new RedisCommand.Forget(other));
         testCluster.sim.runFor(TIMEOUT);
-        for (Host peer : rest) assertThat(TestCluster.context(peer).cluster.find(other)).isNull();
+        for (Host peer : rest)
+            assertThat(TestCluster.context(peer).cluster.find(other)).isNull();
     }
 }

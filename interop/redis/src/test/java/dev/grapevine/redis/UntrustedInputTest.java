@@ -219,8 +219,8 @@ class UntrustedInputTest {
         handle(new Input.Tick(), 0);
         handle(new Input.StreamConnected(1), 1);
         Gossip gossip = (Gossip) ping.body();
-        byte[] pong = BusCodec.encode(
-                        new Message(ping.header(), new Gossip(GossipType.PONG, gossip.entries(), gossip.extensions(), 0)))
+        byte[] pong = BusCodec.encode(new Message(
+                        ping.header(), new Gossip(GossipType.PONG, gossip.entries(), gossip.extensions(), 0)))
                 .array();
         handle(new Input.StreamBytes(1, ByteBuffer.wrap(pong)), 1);
         Output output = receive(Vectors.bytes("03-ping-master"));
@@ -228,7 +228,8 @@ class UntrustedInputTest {
         assertThat(machine.context().cluster.nodes()).hasSize(known);
         assertThat(output.written())
                 .singleElement()
-                .satisfies(message -> assertThat(((Gossip) message.body()).entries()).isEmpty());
+                .satisfies(message ->
+                        assertThat(((Gossip) message.body()).entries()).isEmpty());
 
         handle(new Input.StreamAccepted(-2, Address.ipv4(0x0A000001, 1)), -2);
         Output meetOutput = handle(new Input.StreamBytes(-2, ByteBuffer.wrap(Vectors.bytes("34-valkey-meet"))), -2);
@@ -299,9 +300,10 @@ class UntrustedInputTest {
         RedisMachine node = new RedisMachine(settings, stored, new SplittableRandom(1));
         node.handle(new Input.StreamAccepted(-1, UNKNOWN_PEER), 0, effects);
         int messageFlags = Header.EXT_DATA;
-        Header header =
-                new Header(7001, 0, 1, 0, member, new BitSet(), "", "127.0.0.1", 0, 17001, Flags.MASTER, false, messageFlags);
-        for (Extension extension : List.of(Extension.shard(" \n".repeat(20)), Extension.text(Extension.HOSTNAME, "a b\n"))) {
+        Header header = new Header(
+                7001, 0, 1, 0, member, new BitSet(), "", "127.0.0.1", 0, 17001, Flags.MASTER, false, messageFlags);
+        for (Extension extension :
+                List.of(Extension.shard(" \n".repeat(20)), Extension.text(Extension.HOSTNAME, "a b\n"))) {
             Gossip gossip = new Gossip(GossipType.PING, List.of(), List.of(extension), 0);
             node.handle(new Input.StreamBytes(-1, BusCodec.encode(new Message(header, gossip))), 0, effects);
         }

@@ -3,9 +3,9 @@ package dev.grapevine.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cassandra.CassandraEvent;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.core.Address;
 import java.io.IOException;
@@ -206,7 +206,7 @@ class CassandraRings {
             await(
                     "the upgraded node is up",
                     () -> allUp(observer.snapshot(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
-            say(CassandraTap.view("", observer.snapshot(), List.of()).remarks());
+            say(CassandraTap.view("", observer.snapshot(), List.of()).warnings());
             assertNoTrace(observer.address());
         }
     }

@@ -3,9 +3,9 @@ package dev.grapevine.cli.inspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.cassandra.CassandraEvent;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.Endpoint;
 import dev.grapevine.cassandra.Liveness;
-import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.core.Address;
 import java.io.PrintWriter;
@@ -26,7 +26,8 @@ class CassandraTapTest {
     @TempDir
     private Path folder;
 
-    private static ClusterSnapshot await(CassandraObserver observer, Predicate<ClusterSnapshot> wanted) throws InterruptedException {
+    private static ClusterSnapshot await(CassandraObserver observer, Predicate<ClusterSnapshot> wanted)
+            throws InterruptedException {
         while (true) {
             ClusterSnapshot picture = observer.snapshot();
             if (wanted.test(picture)) return picture;

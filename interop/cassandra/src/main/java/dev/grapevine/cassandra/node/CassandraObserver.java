@@ -2,15 +2,15 @@ package dev.grapevine.cassandra.node;
 
 import dev.grapevine.cassandra.CassandraCommand;
 import dev.grapevine.cassandra.CassandraEvent;
+import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.cassandra.ObserverMachine;
 import dev.grapevine.cassandra.ObserverSettings;
-import dev.grapevine.cassandra.ClusterSnapshot;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import java.io.IOException;
@@ -46,11 +46,11 @@ public final class CassandraObserver implements AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofHours(2); // nodes close idle links themselves
 
     private final Address address;
-    private final Loop loop;
-    private final Host host;
+    private final EventLoop loop;
+    private final SocketDriver host;
     private final AtomicReference<String> tlsError;
 
-    private CassandraObserver(Address address, Loop loop, Host host, AtomicReference<String> tlsError) {
+    private CassandraObserver(Address address, EventLoop loop, SocketDriver host, AtomicReference<String> tlsError) {
         this.address = address;
         this.loop = loop;
         this.host = host;
@@ -89,18 +89,18 @@ public final class CassandraObserver implements AutoCloseable {
             Consumer<? super CassandraEvent> listener)
             throws IOException {
         Sockets sockets = Sockets.bind(listen);
-        Loop loop = null;
+        EventLoop loop = null;
         try {
             Address advertised =
                     advertise.port() == 0 ? advertise.withPort(sockets.address().port()) : advertise;
             ObserverSettings settings = customizer.apply(ObserverSettings.of(cluster, advertised, contacts));
             Machine machine = new ObserverMachine(settings, new SplittableRandom(new SecureRandom().nextLong()));
             AtomicReference<String> tlsError = new AtomicReference<>("");
-            loop = Loop.start("cassandra-observer");
-            Host host = loop.host(
+            loop = EventLoop.start("cassandra-observer");
+            SocketDriver host = loop.start(
                     tls == null ? machine : new TlsMachine(machine, tls),
                     sockets,
-                    HostSettings.named("cassandra-observer")
+                    DriverSettings.named("cassandra-observer")
                             .maxStreams(2 * MAX_NODES, MAX_NODES)
                             .streamIdle(IDLE_TIMEOUT),
                     event -> dispatch(event, listener, tlsError));
@@ -120,9 +120,10 @@ public final class CassandraObserver implements AutoCloseable {
         }
     }
 
-    private static void dispatch(Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> tlsError) {
+    private static void dispatch(
+            Event event, Consumer<? super CassandraEvent> listener, AtomicReference<String> tlsError) {
         if (event instanceof CassandraEvent published) listener.accept(published);
-        else if (event instanceof TlsMachine.Refused(String reason)) tlsError.set(reason);
+        else if (event instanceof TlsMachine.Rejected(String reason)) tlsError.set(reason);
     }
 
     /** Returns the advertised address. */
@@ -137,7 +138,8 @@ public final class CassandraObserver implements AutoCloseable {
 
     /** Returns the observer's current view of the cluster. */
     public ClusterSnapshot snapshot() {
-        return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast).join();
+        return host.command(new CassandraCommand.GetSnapshot(), ClusterSnapshot.class::cast)
+                .join();
     }
 
     /** Waits for outstanding responses, so that no node fails to deliver one, and then releases the port. */

@@ -56,7 +56,8 @@ public final class FrameReader {
         while (more) more = frame(messages);
         received.compact();
         // Shrink the buffer: thousands of connections may be open, and most have carried a large frame.
-        if (received.position() == 0 && received.capacity() > INITIAL_BUFFER_BYTES) received = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
+        if (received.position() == 0 && received.capacity() > INITIAL_BUFFER_BYTES)
+            received = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
     }
 
     /** Reads one frame; returns false if it is incomplete. */
@@ -72,12 +73,14 @@ public final class FrameReader {
         if (received.remaining() < headerBytes + size + trailerBytes) return false;
         int offset = start + headerBytes;
         received.position(offset + size + trailerBytes);
-        boolean intact = trailerBytes == 0 || (int) littleEndian(offset + size, 4) == Checksums.crc32(received, offset, size);
+        boolean intact =
+                trailerBytes == 0 || (int) littleEndian(offset + size, 4) == Checksums.crc32(received, offset, size);
         int uncompressedSize = framing == Framing.LZ4 ? (int) (header >>> 17) & FrameWriter.MAX_PAYLOAD : 0;
         boolean selfContained = (header >>> (framing == Framing.LZ4 ? 34 : 17) & 1) == 1;
         if (!intact) onCorruptFrame(selfContained, uncompressedSize == 0 ? size : uncompressedSize, start);
         else {
-            ByteBuffer payload = uncompressedSize == 0 ? received.slice(offset, size) : decompress(offset, size, uncompressedSize);
+            ByteBuffer payload =
+                    uncompressedSize == 0 ? received.slice(offset, size) : decompress(offset, size, uncompressedSize);
             if (selfContained) readMessages(payload, messages);
             else readFragment(payload, messages);
         }

@@ -132,7 +132,8 @@ class VectorsTest {
 
     private static String digests(List<Digest> digests) {
         return digests.stream()
-                .map(digest -> "(" + address(digest.endpoint()) + ", " + digest.generation() + ", " + digest.maxVersion() + ")")
+                .map(digest -> "(" + address(digest.endpoint()) + ", " + digest.generation() + ", "
+                        + digest.maxVersion() + ")")
                 .collect(Collectors.joining(", ", "[", "]"));
     }
 
@@ -247,7 +248,8 @@ class VectorsTest {
     void rejectsCorruptPayloads() {
         List<String> names = frames().map(vector -> vector[0]).toList();
         List<Message> messages = names.stream()
-                .map(vector -> read(vector, Vectors.bytes(vector), LIMIT).messages.getFirst())
+                .map(vector ->
+                        read(vector, Vectors.bytes(vector), LIMIT).messages.getFirst())
                 .toList();
         SplittableRandom random = new SplittableRandom(7);
         int rejected = 0;

@@ -87,7 +87,8 @@ public final class BusCodec {
         int start = cursor.skip(LIGHT_BYTES);
         if (frame.getInt(start) != SIGNATURE || frame.getInt(start + 4) != frame.limit() - start)
             throw new BadMessageException("invalid signature or length");
-        if (u16(frame, start + 8) != VERSION) throw new BadMessageException("unsupported version " + u16(frame, start + 8));
+        if (u16(frame, start + 8) != VERSION)
+            throw new BadMessageException("unsupported version " + u16(frame, start + 8));
         int type = u16(frame, start + 12);
         Header header = null;
         Body body;
@@ -175,7 +176,9 @@ public final class BusCodec {
             case MODULE -> {
                 int offset = cursor.skip(13);
                 yield new Message.Module(
-                        frame.getLong(offset), frame.get(offset + 12) & 0xFF, cursor.copy(frame.getInt(offset + 8) & 0xFFFF_FFFFL));
+                        frame.getLong(offset),
+                        frame.get(offset + 12) & 0xFF,
+                        cursor.copy(frame.getInt(offset + 8) & 0xFFFF_FFFFL));
             }
             default -> throw new BadMessageException("unknown message type " + type);
         };

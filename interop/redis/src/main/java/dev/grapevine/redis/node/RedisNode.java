@@ -9,9 +9,9 @@ import dev.grapevine.redis.RedisMachine;
 import dev.grapevine.redis.RedisMember;
 import dev.grapevine.redis.RedisSettings;
 import dev.grapevine.redis.Slots;
-import dev.grapevine.runtime.Host;
-import dev.grapevine.runtime.HostSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.DriverSettings;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketDriver;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.runtime.TlsMachine;
 import dev.grapevine.store.PrivateFile;
@@ -62,15 +62,15 @@ public final class RedisNode implements AutoCloseable {
     private final @Nullable Path file;
     private final CopyOnWriteArrayList<Consumer<? super RedisEvent>> listeners;
     private final CountDownLatch accepted = new CountDownLatch(1);
-    private final Loop loop;
-    private final Host host;
+    private final EventLoop loop;
+    private final SocketDriver host;
     private final ClientPort clients;
 
     RedisNode(
             RedisSettings settings,
             String nodesConf,
             @Nullable Path file,
-            Loop loop,
+            EventLoop loop,
             Sockets bus,
             ServerSocket clients,
             @Nullable SSLContext tls,
@@ -80,11 +80,11 @@ public final class RedisNode implements AutoCloseable {
         this.file = file;
         this.loop = loop;
         this.listeners = new CopyOnWriteArrayList<>(listeners);
-        HostSettings limits = HostSettings.named("redis-" + settings.port())
+        DriverSettings limits = DriverSettings.named("redis-" + settings.port())
                 .maxStreams(MAX_STREAMS, MAX_STREAMS)
                 .streamIdle(IDLE_TIMEOUT);
         Machine machine = new RedisMachine(settings, nodesConf, random);
-        this.host = loop.host(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
+        this.host = loop.start(tls == null ? machine : new TlsMachine(machine, tls), bus, limits, this::onEvent);
         this.clients = new ClientPort(host, clients);
     }
 
@@ -192,7 +192,8 @@ public final class RedisNode implements AutoCloseable {
             // Retry: a handshake that exceeds the node timeout fails silently.
             for (int i = 0; i < MEET_ATTEMPTS; i++) {
                 for (Address target : targets) host.post(new RedisCommand.Meet(target));
-                if (accepted.await(Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2), TimeUnit.MILLISECONDS)) return;
+                if (accepted.await(
+                        Math.max(MIN_MEET_TIMEOUT_MILLIS, settings.timeoutMillis() / 2), TimeUnit.MILLISECONDS)) return;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -216,12 +217,12 @@ public final class RedisNode implements AutoCloseable {
         if (published instanceof RedisEvent.ConfigChanged(String nodesConf) && file != null)
             try {
                 PrivateFile.write(file, nodesConf);
-                host.disk(null);
+                host.reportDiskError(null);
             } catch (IOException e) {
-                host.disk(e);
+                host.reportDiskError(e);
             }
-        if (published instanceof RedisEvent.ClusterEvent clusterEvent && clusterEvent.kind() == RedisEvent.Kind.ACCEPTED)
-            accepted.countDown();
+        if (published instanceof RedisEvent.ClusterEvent clusterEvent
+                && clusterEvent.kind() == RedisEvent.Kind.ACCEPTED) accepted.countDown();
         for (Consumer<? super RedisEvent> listener : listeners) listener.accept(published);
     }
 

@@ -3,7 +3,7 @@ package dev.grapevine.redis.node;
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent;
 import dev.grapevine.redis.RedisSettings;
-import dev.grapevine.runtime.Loop;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import java.io.IOException;
 import java.net.BindException;
@@ -99,8 +99,9 @@ public final class RedisNodeBuilder {
         // IPv6 nodes cannot reach an IPv4-only socket.
         for (String seed : seeds) if (bind.isWildcard() && bus(seed).v6()) bind = new Address(0, 0, bind.port(), true);
         RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-        Path file =
-                dataDirectory == null ? null : Files.createDirectories(dataDirectory).resolve("nodes.conf");
+        Path file = dataDirectory == null
+                ? null
+                : Files.createDirectories(dataDirectory).resolve("nodes.conf");
         String stored = file != null && Files.exists(file) ? Files.readString(file) : "";
         RedisNode node = null;
         while (node == null) {
@@ -124,7 +125,12 @@ public final class RedisNodeBuilder {
     }
 
     private RedisNode start(
-            Address clientAddress, Sockets bus, ServerSocket clients, String stored, @Nullable Path file, RandomGenerator random)
+            Address clientAddress,
+            Sockets bus,
+            ServerSocket clients,
+            String stored,
+            @Nullable Path file,
+            RandomGenerator random)
             throws IOException {
         try {
             RedisSettings settings = new RedisSettings(
@@ -134,7 +140,7 @@ public final class RedisNodeBuilder {
                     clientAddress.port() + BUS_OFFSET,
                     nodeTimeout.toMillis(),
                     true);
-            Loop loop = Loop.start("redis-" + clientAddress.port());
+            EventLoop loop = EventLoop.start("redis-" + clientAddress.port());
             try {
                 return new RedisNode(settings, stored, file, loop, bus, clients, tls, random, listeners);
             } catch (RuntimeException e) {

@@ -146,7 +146,8 @@ class BusCodecTest {
             List<Message> read = new ArrayList<>();
             for (int offset = 0; offset < all.limit(); offset += chunk) {
                 framer.feed(all.slice(offset, Math.min(chunk, all.limit() - offset)));
-                for (ByteBuffer next; (next = framer.next(MAX_BYTES, MAX_BYTES)) != null; ) read.add(BusCodec.decode(next));
+                for (ByteBuffer next; (next = framer.next(MAX_BYTES, MAX_BYTES)) != null; )
+                    read.add(BusCodec.decode(next));
             }
             assertThat(read).containsExactly(decode("35-valkey-ping-all-ext"), decode("36-valkey-publish-light"));
             assertThat(framer.hasPartialMessage()).isFalse();
@@ -169,7 +170,8 @@ class BusCodecTest {
             List<Message> read = new ArrayList<>();
             for (int offset = 0; offset < all.limit(); offset += chunk) {
                 framer.feed(all.slice(offset, Math.min(chunk, all.limit() - offset)));
-                for (ByteBuffer next; (next = framer.next(MAX_BYTES, 20_000)) != null; ) read.add(BusCodec.decode(next));
+                for (ByteBuffer next; (next = framer.next(MAX_BYTES, 20_000)) != null; )
+                    read.add(BusCodec.decode(next));
             }
             assertThat(read).containsExactly(decode("03-ping-master"));
             assertThat(framer.hasPartialMessage()).isFalse();
@@ -185,7 +187,8 @@ class BusCodecTest {
                 byte[] mutated = original.clone();
                 for (int n = random.nextInt(1, 4); n > 0; n--) {
                     int tail = Math.min(mutated.length, 600);
-                    int offset = random.nextInt(4) == 0 ? random.nextInt(8, 16) : mutated.length - 1 - random.nextInt(tail);
+                    int offset =
+                            random.nextInt(4) == 0 ? random.nextInt(8, 16) : mutated.length - 1 - random.nextInt(tail);
                     mutated[offset] = (byte) random.nextInt(256);
                 }
                 try {

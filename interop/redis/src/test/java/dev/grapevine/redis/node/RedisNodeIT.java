@@ -1,8 +1,8 @@
 package dev.grapevine.redis.node;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.redis.RedisEvent.Published;
@@ -46,7 +46,9 @@ class RedisNodeIT {
                 port = second.port();
                 assertThat(second.members()).extracting(RedisMember::id).containsExactly(id, first.id());
                 Path nodesConf = folder.resolve("nodes.conf");
-await().atMost(TIMEOUT).until(() -> Files.exists(nodesConf) && Files.readString(nodesConf).contains(first.id()));
+                await().atMost(TIMEOUT)
+                        .until(() -> Files.exists(nodesConf)
+                                && Files.readString(nodesConf).contains(first.id()));
             }
             try (RedisNode again =
                     node().dataDirectory(folder).bind(Address.loopback(port)).start()) {

@@ -1,8 +1,8 @@
 package dev.grapevine.serf.node;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.runtime.Loop;
-import dev.grapevine.runtime.OwnAddress;
+import dev.grapevine.runtime.AddressSelector;
+import dev.grapevine.runtime.EventLoop;
 import dev.grapevine.runtime.Sockets;
 import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfSettings;
@@ -156,7 +156,7 @@ public final class SerfNodeBuilder {
                     .keys(effectiveKeys)
                     .keyringStored(keyring != null);
             if (file != null) settings.snapshot(file.snapshot());
-            Loop loop = Loop.start("serf-" + settings.name());
+            EventLoop loop = EventLoop.start("serf-" + settings.name());
             try {
                 node = new SerfNode(
                         customizer.apply(settings), loop, sockets, new SecureRandom(), file, keyring, listeners);
@@ -183,7 +183,7 @@ public final class SerfNodeBuilder {
     private Address advertised(Address bound) throws IOException {
         if (advertise != null) return advertise.port() == 0 ? advertise.withPort(bound.port()) : advertise;
         if (!bound.isWildcard()) return bound;
-        Address selected = OwnAddress.choose(bound.port());
+        Address selected = AddressSelector.choose(bound.port());
         if (selected == null)
             throw new SocketException(
                     "Failed to get final advertise address: No private IP address found, and explicit IP not provided");
