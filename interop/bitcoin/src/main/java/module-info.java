@@ -1,4 +1,4 @@
-/** Bitcoin's peer-to-peer protocol, spoken natively: wire and machine, no sockets. */
+/** Bitcoin's peer-to-peer protocol: wire format, state machine, and {@code BitcoinNode} on real sockets. */
 module dev.grapevine.bitcoin {
     requires static transitive org.jspecify;
     requires transitive dev.grapevine.core;

@@ -5,7 +5,7 @@ import dev.grapevine.bitcoin.BitcoinCommand;
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
 import dev.grapevine.bitcoin.BitcoinSettings;
-import dev.grapevine.bitcoin.Spread;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
@@ -73,7 +73,7 @@ final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
     BitcoinTap(Address first, Network network, boolean map) throws IOException {
         this.first = first;
         this.map = map;
-        this.listener = BitcoinNode.start(network, Address.loopback(0), BitcoinSettings::listener);
+        this.listener = BitcoinNode.start(network, Address.loopback(0), BitcoinSettings::listenOnly);
         listener.onEvent(this::onEvent);
         learn(first);
         this.dialler = Thread.ofVirtual().start(this::dial);
@@ -205,7 +205,7 @@ final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
             Thread.sleep(50);
         }
         List<BitcoinPeer> peers = listener.status().join().peers();
-        List<Spread> spreads = listener.newest(MOST_EVENTS).join();
+        List<Propagation> spreads = listener.newest(MOST_EVENTS).join();
         synchronized (nodes) {
             Node asked = node(first);
             if (!asked.status.equals("alive"))
@@ -223,18 +223,18 @@ final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
                             each.getValue().rttMillis))
                     .toList();
             List<ClusterEvent> events = new ArrayList<>(troubles);
-            firstMillis.keySet().retainAll(spreads.stream().map(Spread::id).toList());
-            for (Spread each : spreads) events.add(happened(each, peers.size()));
+            firstMillis.keySet().retainAll(spreads.stream().map(Propagation::id).toList());
+            for (Propagation each : spreads) events.add(happened(each, peers.size()));
             events.sort(Comparator.comparing(ClusterEvent::time));
             return new InspectionSnapshot(
                     "Bitcoin", first.toString(), members, List.of(), remarks(peers, spreads), events);
         }
     }
 
-    ClusterEvent happened(Spread spread, int links) {
-        Spread.Heard origin = spread.heard().getFirst();
+    ClusterEvent happened(Propagation spread, int links) {
+        Propagation.Observation origin = spread.announcements().getFirst();
         List<String> evidence = new ArrayList<>();
-        for (Spread.Heard each : spread.heard())
+        for (Propagation.Observation each : spread.announcements())
             evidence.add(each.peer() + " announced it by " + form(each.form()) + " after "
                     + each.afterNanos() / 1_000_000 + " ms");
         return new ClusterEvent(
@@ -242,30 +242,32 @@ final class BitcoinTap implements InspectOptions.SnapshotSource, AutoCloseable {
                         .toString(),
                 spread.isBlock() ? "block" : "transaction",
                 spread.id().toString(),
-                origin.peer() + " had it first; " + spread.heard().size() + " of " + links + " nodes have announced it",
+                origin.peer() + " had it first; " + spread.announcements().size() + " of " + links
+                        + " nodes have announced it",
                 evidence);
     }
 
-    private static String form(Spread.Form form) {
+    private static String form(Propagation.Form form) {
         return switch (form) {
             case INV -> "its hash";
             case HEADERS -> "its header";
             case COMPACT_BLOCK -> "a compact block";
-            case UNASKED, REQUESTED -> "sending it";
+            case UNSOLICITED, REQUESTED -> "sending it";
         };
     }
 
     /** How news spreads over the links, and which nodes stand out. */
-    private List<String> remarks(List<BitcoinPeer> peers, List<Spread> spreads) {
+    private List<String> remarks(List<BitcoinPeer> peers, List<Propagation> spreads) {
         List<String> remarks = new ArrayList<>();
         if (map && !unvisited.isEmpty()) remarks.add(unvisited.size() + " nodes are still to be visited.");
         if (elsewhere > 0) remarks.add(elsewhere + " addresses were named on Tor, I2P and other networks.");
         if (map || peers.size() < 2) return remarks;
         for (boolean blocks : new boolean[] {false, true}) {
             List<Long> delays = new ArrayList<>();
-            for (Spread each : spreads)
+            for (Propagation each : spreads)
                 if (each.isBlock() == blocks)
-                    for (Spread.Heard heard : each.heard()) delays.add(heard.afterNanos() / 1_000_000);
+                    for (Propagation.Observation heard : each.announcements())
+                        delays.add(heard.afterNanos() / 1_000_000);
             if (delays.size() < 2) continue;
             delays.sort(null);
             remarks.add("Half of all announcements of " + (blocks ? "blocks" : "transactions") + " came within "

@@ -6,26 +6,26 @@ import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Command;
 
-/** What an application can ask of a node. Answers are {@link Boolean#TRUE} where nothing else is said. */
+/** A command for a {@link BitcoinMachine}. The result is {@link Boolean#TRUE} unless stated otherwise. */
 public sealed interface BitcoinCommand extends Command {
-    /** Connect, and stay connected. */
+    /** Connects to a peer and keeps reconnecting. */
     record Connect(Address address) implements BitcoinCommand {}
 
-    /** End a link, or give up {@link Connect}. */
+    /** Closes a connection and cancels any {@link Connect} for it. */
     record Disconnect(Address address) implements BitcoinCommand {}
 
-    /** Relay a transaction of our own. It is refused with a reason that says why. */
+    /** Relays a local transaction, or fails with the reason for its rejection. */
     record Send(Transaction transaction) implements BitcoinCommand {}
 
-    /** Relay a block of our own. It is refused with a reason that says why. */
+    /** Relays a local block, or fails with the reason for its rejection. */
     record SendBlock(Block block) implements BitcoinCommand {}
 
-    /** Answered with {@link BitcoinStatus}. */
+    /** Returns {@link BitcoinStatus}. */
     record Status() implements BitcoinCommand {}
 
-    /** Answered with a list of the newest {@link Spread}s, the newest first. */
-    record Newest(int most) implements BitcoinCommand {}
+    /** Returns a list of the most recent {@link Propagation}s, newest first. */
+    record Newest(int limit) implements BitcoinCommand {}
 
-    /** Answered with the {@link Spread} of one transaction or block; refused if nobody has mentioned it lately. */
+    /** Returns the {@link Propagation} of a transaction or block, or fails if it was not announced recently. */
     record Trace(Hash id) implements BitcoinCommand {}
 }

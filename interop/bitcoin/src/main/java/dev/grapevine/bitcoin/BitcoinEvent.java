@@ -8,57 +8,53 @@ import dev.grapevine.core.Event;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What happens to a node and around it. */
+/** An event that a {@link BitcoinMachine} publishes to the application. */
 public sealed interface BitcoinEvent extends Event {
     /** A peer has completed the handshake. */
     record PeerConnected(BitcoinPeer peer) implements BitcoinEvent {}
 
-    /**
-     * A link is gone.
-     *
-     * @param reason in words
-     */
+    /** A connection was closed. */
     record PeerDisconnected(BitcoinPeer peer, String reason) implements BitcoinEvent {}
 
-    /** A link could not be opened. */
+    /** A connection attempt failed. */
     record Unreachable(Address address, String reason) implements BitcoinEvent {}
 
     /** The first announcement of a transaction or a block. */
-    record FirstHeard(Hash id, boolean isBlock, Address peer, Spread.Form form) implements BitcoinEvent {}
+    record FirstAnnounced(Hash id, boolean isBlock, Address peer, Propagation.Form form) implements BitcoinEvent {}
 
     /**
-     * A transaction now waits for a block, and other peers will receive it.
+     * A transaction entered the mempool and will be relayed.
      *
-     * @param fee in satoshi; -1 if it spends what is older than the blocks held
-     * @param source the peer that delivered it; null if it came from the application or from a block that lost its place
+     * @param fee in satoshi; -1 if its inputs predate the stored blocks
+     * @param source the peer that delivered it; null if it came from the application or from a disconnected block
      */
     record Accepted(
             Transaction transaction, long fee, @Nullable Address source) implements BitcoinEvent {}
 
-    /** A transaction is not relayed. */
-    record Refused(Hash transaction, @Nullable Address source, String reason) implements BitcoinEvent {}
+    /** A transaction was rejected and is not relayed. */
+    record Rejected(Hash transaction, @Nullable Address source, String reason) implements BitcoinEvent {}
 
-    /** A transaction gave way to one that spends the same and pays more, or was there first. */
+    /** A transaction was replaced by a conflicting one. */
     record Replaced(Hash old, Hash transaction) implements BitcoinEvent {}
 
     /**
-     * The best chain has a new end.
+     * The best chain has a new tip.
      *
-     * @param removed blocks that lost their place, the newest first; empty unless the chain was reorganised
-     * @param added how many took their place or followed
+     * @param removed the disconnected blocks, newest first; empty unless there was a reorg
+     * @param added the number of connected blocks
      */
     record TipChanged(Hash tip, int height, List<Hash> removed, int added) implements BitcoinEvent {}
 
-    /** A peer did not deliver in time what it had announced. */
-    record Unanswered(Address peer, Hash id) implements BitcoinEvent {}
+    /** A peer did not deliver a requested transaction or block in time. */
+    record RequestTimedOut(Address peer, Hash id) implements BitcoinEvent {}
 
     /**
-     * A peer broke a rule.
+     * A peer violated the protocol.
      *
-     * @param total its points now; 100 end the link
+     * @param total its ban score; at 100 it is disconnected
      */
     record Misbehaved(Address peer, String evidence, int points, int total) implements BitcoinEvent {}
 
-    /** A peer passed on addresses. */
+    /** A peer sent addresses. */
     record AddressesLearned(Address from, List<PeerAddress> addresses) implements BitcoinEvent {}
 }

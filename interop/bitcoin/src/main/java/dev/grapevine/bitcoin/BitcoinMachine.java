@@ -1,7 +1,7 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Item;
+import dev.grapevine.bitcoin.wire.InventoryVector;
 import dev.grapevine.bitcoin.wire.MalformedMessageException;
 import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.bitcoin.wire.Message.Signal;
@@ -16,20 +16,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A relaying node of a Bitcoin network. It checks the form of everything, proof of work, merkle roots and commitments; a
- * {@link Validator} may check scripts. It has no wallet and decides nothing about the rules of money.
+ * A Bitcoin relay node. It validates message formats, proof of work, merkle roots and witness commitments; a {@link
+ * Validator} may check scripts. It has no wallet and does not enforce the full consensus rules.
  */
 public final class BitcoinMachine implements Machine {
-    private static final long DAILY_NANOS = 24 * 60 * 60 * Context.SECOND;
-    private static final long OFTEN_NANOS = 60 * Context.SECOND;
+    private static final long DAILY_NANOS = 24 * 60 * 60 * BitcoinContext.SECOND;
+    private static final long MAINTENANCE_NANOS = 60 * BitcoinContext.SECOND;
 
-    private final Context context;
+    private final BitcoinContext context;
     private boolean started;
-    private long toldNanos;
+    private long lastAdvertisedNanos;
 
-    /** @param random also keeps secrets from peers, so on a real network it must not be guessable */
+    /** Creates a node. {@code random} also generates secret keys, so it must be unpredictable on a real network. */
     public BitcoinMachine(BitcoinSettings settings, RandomGenerator random) {
-        this.context = new Context(settings, random);
+        this.context = new BitcoinContext(settings, random);
     }
 
     @Override
@@ -55,12 +55,13 @@ public final class BitcoinMachine implements Machine {
             }
             case Input.StreamEnded(long stream) -> {
                 Peer peer = context.peers.find(stream);
-                if (peer != null) context.peers.close(peer, "it closed the link");
+                if (peer != null) context.peers.close(peer, "closed by the peer");
             }
-            case Input.StreamClosed(long stream, CloseReason reason) -> context.peers.onClosed(stream, words(reason));
+            case Input.StreamClosed(long stream, CloseReason reason) ->
+                context.peers.onClosed(stream, describe(reason));
             case Input.CommandReceived(long id, BitcoinCommand command) -> onCommand(id, command);
             case Input.CommandReceived(long id, var other) ->
-                throw new IllegalArgumentException("not for this node: " + other);
+                throw new IllegalArgumentException("unsupported command: " + other);
             case Input.WallClock(long epochMillis) -> context.setClock(epochMillis);
             case Input.Tick() -> onTick();
             case Input.Datagram datagram -> {}
@@ -70,15 +71,15 @@ public final class BitcoinMachine implements Machine {
         context.transactions.requests.flush();
     }
 
-    private static String words(CloseReason reason) {
+    private static String describe(CloseReason reason) {
         return switch (reason) {
-            case LOCAL -> "this node closed the link";
-            case REMOTE -> "it closed the link";
-            case REFUSED -> "nobody listens there";
-            case UNREACHABLE -> "no route leads there";
-            case TIMED_OUT -> "it is silent";
-            case RESET -> "the link broke";
-            case OVERLOADED -> "it reads too slowly, or there are too many links";
+            case LOCAL -> "closed by this node";
+            case REMOTE -> "closed by the peer";
+            case REFUSED -> "connection refused";
+            case UNREACHABLE -> "no route to host";
+            case TIMED_OUT -> "timed out";
+            case RESET -> "connection reset";
+            case OVERLOADED -> "the peer reads too slowly, or there are too many connections";
         };
     }
 
@@ -86,7 +87,7 @@ public final class BitcoinMachine implements Machine {
         if (!started) {
             started = true;
             context.peers.dial();
-            context.timers.set(new Timer.Daily(), context.now() + OFTEN_NANOS);
+            context.timers.set(new Timer.Maintenance(), context.now() + MAINTENANCE_NANOS);
         }
         for (Timer due; (due = context.timers.pollDue(context.now())) != null; )
             switch (due) {
@@ -95,37 +96,37 @@ public final class BitcoinMachine implements Machine {
                 case Timer.Ping(Peer peer) -> context.peers.ping(peer);
                 case Timer.Announce(Peer peer) -> context.announcer.announce(peer);
                 case Timer.AnnounceInbound() -> context.announcer.announceInbound();
-                case Timer.Fetch(Hash transaction) -> context.transactions.requests.ask(transaction);
-                case Timer.Widen(Hash transaction) -> context.announcer.widen(transaction);
-                case Timer.Deliver(Peer peer) -> context.sync.onLate(peer);
-                case Timer.AskHeaders(Peer peer) -> context.sync.askAgain(peer);
-                case Timer.Addresses(Peer peer) -> context.addresses.flush(peer);
-                case Timer.Daily() -> clean();
+                case Timer.Fetch(Hash transaction) -> context.transactions.requests.request(transaction);
+                case Timer.Release(Hash transaction) -> context.announcer.releaseToAll(transaction);
+                case Timer.BlockDownload(Peer peer) -> context.sync.onDownloadTimer(peer);
+                case Timer.RequestHeaders(Peer peer) -> context.sync.requestMissingHeaders(peer);
+                case Timer.Addresses(Peer peer) -> context.addressRelay.flush(peer);
+                case Timer.Maintenance() -> runMaintenance();
             }
     }
 
-    private void clean() {
-        context.transactions.forgetOld();
-        context.peers.forgetBans();
-        context.sync.askSomebody();
-        context.handshake.tellFees();
-        if (context.now() - toldNanos >= DAILY_NANOS) {
-            toldNanos = context.now();
-            context.addresses.tellOwnToAll();
+    private void runMaintenance() {
+        context.transactions.expire();
+        context.peers.expireBans();
+        context.sync.requestHeadersFromRandomPeer();
+        context.handshake.updateFeeFilters();
+        if (context.now() - lastAdvertisedNanos >= DAILY_NANOS) {
+            lastAdvertisedNanos = context.now();
+            context.addressRelay.advertiseSelfToAll();
         }
-        context.timers.set(new Timer.Daily(), context.now() + OFTEN_NANOS);
+        context.timers.set(new Timer.Maintenance(), context.now() + MAINTENANCE_NANOS);
     }
 
     private void onBytes(Peer peer, ByteBuffer bytes) {
-        peer.counts.bytesIn += bytes.remaining();
+        peer.stats.bytesIn += bytes.remaining();
         while (!peer.closed) {
             try {
                 Message message = peer.envelope.next(bytes);
                 if (message == null) return;
                 onMessage(peer, message);
-            } catch (MalformedMessageException malformed) {
-                if (malformed.isFatal()) context.peers.close(peer, String.valueOf(malformed.getMessage()));
-                else context.peers.punish(peer, 10, String.valueOf(malformed.getMessage()));
+            } catch (MalformedMessageException e) {
+                if (e.isFatal()) context.peers.close(peer, String.valueOf(e.getMessage()));
+                else context.peers.misbehaving(peer, 10, String.valueOf(e.getMessage()));
             }
         }
     }
@@ -139,21 +140,21 @@ public final class BitcoinMachine implements Machine {
             context.handshake.onSignal(peer, signal);
             return;
         }
-        if (!peer.ready) return; // nothing else counts before the handshake
+        if (!peer.ready) return; // ignore everything else until the handshake completes
         switch (message) {
             case Message.Ping(long nonce) -> context.send(peer, new Message.Pong(nonce));
             case Message.Pong(long nonce) -> context.peers.onPong(peer, nonce);
-            case Message.Addresses(var addresses, boolean any) -> context.addresses.onAddresses(peer, addresses);
-            case Message.Inv(List<Item> items) -> onInv(peer, items);
-            case Message.GetData(List<Item> items) -> context.server.onGetData(peer, items);
-            case Message.NotFound(List<Item> items) -> {
-                for (Item each : items) {
-                    if (each.isTransaction()) context.transactions.requests.onNotFound(peer, each.hash());
-                    else context.sync.onNotFound(peer, each.hash());
+            case Message.Addresses(var addresses, boolean v2) -> context.addressRelay.onAddresses(peer, addresses);
+            case Message.Inv(List<InventoryVector> items) -> onInv(peer, items);
+            case Message.GetData(List<InventoryVector> items) -> context.server.onGetData(peer, items);
+            case Message.NotFound(List<InventoryVector> items) -> {
+                for (InventoryVector item : items) {
+                    if (item.isTransaction()) context.transactions.requests.onNotFound(peer, item.hash());
+                    else context.sync.onNotFound(peer, item.hash());
                 }
             }
-            case Message.GetHeaders question -> context.server.onGetHeaders(peer, question);
-            case Message.GetBlocks question -> context.server.onGetBlocks(peer, question);
+            case Message.GetHeaders request -> context.server.onGetHeaders(peer, request);
+            case Message.GetBlocks request -> context.server.onGetBlocks(peer, request);
             case Message.Headers(var headers) -> context.sync.onHeaders(peer, headers);
             case Message.BlockData(var block) -> context.sync.onBlock(peer, block);
             case Message.TransactionData(var transaction) -> context.transactions.onDelivered(peer, transaction);
@@ -161,29 +162,31 @@ public final class BitcoinMachine implements Machine {
                 if (satoshi >= 0 && satoshi <= dev.grapevine.bitcoin.wire.Transaction.MAX_MONEY)
                     peer.feeFilter = satoshi;
             }
-            case Message.SendCompact(boolean push, long version) -> peer.readsCompact |= version == 2;
+            case Message.SendCompact(boolean highBandwidth, long version) -> peer.supportsCompact |= version == 2;
             case Message.CompactBlock compact -> context.compact.onCompactBlock(peer, compact);
-            case Message.GetBlockTransactions question -> {} // we never send a block in compact form
-            case Message.BlockTransactions answer -> context.compact.onTransactions(peer, answer);
-            case Message.Reject(String about, int code, String reason, Hash hash) -> {
-                if (hash != null && about.equals("tx") && code == 0x10) context.announcer.onRefused(peer, hash, reason);
+            case Message.GetBlockTransactions request -> {} // we never send compact blocks
+            case Message.BlockTransactions response -> context.compact.onTransactions(peer, response);
+            case Message.Reject(String command, int code, String reason, Hash hash) -> {
+                if (hash != null && command.equals("tx") && code == 0x10)
+                    context.announcer.onReject(peer, hash, reason);
             }
-            case Message.Raw ignored -> peer.counts.ignored++;
+            case Message.Raw ignored -> peer.stats.ignored++;
             case Message.Version version -> {}
             case Signal signal -> {}
         }
     }
 
-    private void onInv(Peer peer, List<Item> items) {
+    private void onInv(Peer peer, List<InventoryVector> items) {
         @Nullable Hash lastBlock = null;
-        for (Item each : items) {
+        for (InventoryVector item : items) {
             if (peer.closed) return;
-            if (each.type() == Item.BLOCK) {
-                if (lastBlock != null) context.spreads.heard(lastBlock, true, peer, Spread.Form.INV);
-                lastBlock = each.hash();
-            } else if (each.type() == Item.TX && !peer.wantsWitnessIds || each.type() == Item.WTX) {
-                context.spreads.heard(each.hash(), false, peer, Spread.Form.INV);
-                context.transactions.onAnnounced(peer, each);
+            if (item.type() == InventoryVector.BLOCK) {
+                if (lastBlock != null) context.propagation.onAnnounced(lastBlock, true, peer, Propagation.Form.INV);
+                lastBlock = item.hash();
+            } else if (item.type() == InventoryVector.TX && !peer.wantsWitnessIds
+                    || item.type() == InventoryVector.WTX) {
+                context.propagation.onAnnounced(item.hash(), false, peer, Propagation.Form.INV);
+                context.transactions.onAnnounced(peer, item);
             }
         }
         if (lastBlock != null) context.sync.onAnnounced(peer, lastBlock);
@@ -192,36 +195,36 @@ public final class BitcoinMachine implements Machine {
     private void onCommand(long id, BitcoinCommand command) {
         switch (command) {
             case BitcoinCommand.Connect(var address) -> {
-                context.peers.want(address);
-                answer(id, true);
+                context.peers.addManual(address);
+                complete(id, true);
             }
             case BitcoinCommand.Disconnect(var address) -> {
-                context.peers.unwant(address);
-                answer(id, true);
+                context.peers.removeManual(address);
+                complete(id, true);
             }
             case BitcoinCommand.Send(var transaction) -> {
-                String fault = transaction.isCoinbase() ? "it makes money" : transaction.fault();
-                if (fault == null && context.pool.find(transaction.id()) == null)
-                    fault = context.transactions.offer(transaction, null);
-                answer(id, fault);
+                String error = transaction.isCoinbase() ? "coinbase outside a block" : transaction.validate();
+                if (error == null && context.mempool.find(transaction.id()) == null)
+                    error = context.transactions.offer(transaction, null);
+                complete(id, error);
             }
-            case BitcoinCommand.SendBlock(var block) -> answer(id, context.sync.submit(block));
-            case BitcoinCommand.Status() -> answer(id, Reports.of(context));
-            case BitcoinCommand.Newest(int most) -> answer(id, context.spreads.newest(most));
+            case BitcoinCommand.SendBlock(var block) -> complete(id, context.sync.submit(block));
+            case BitcoinCommand.Status() -> complete(id, StatusReports.of(context));
+            case BitcoinCommand.Newest(int limit) -> complete(id, context.propagation.newest(limit));
             case BitcoinCommand.Trace(Hash hash) -> {
-                Spread spread = context.spreads.find(hash);
-                if (spread == null) context.add(new Effect.Reject(id, "nobody has mentioned " + hash + " lately"));
-                else answer(id, spread);
+                Propagation propagation = context.propagation.find(hash);
+                if (propagation == null) context.add(new Effect.Reject(id, hash + " was not announced recently"));
+                else complete(id, propagation);
             }
         }
     }
 
-    private void answer(long id, Object result) {
+    private void complete(long id, Object result) {
         context.add(new Effect.Complete(id, result));
     }
 
-    /** @param fault null if all is well */
-    private void answer(long id, @Nullable String fault) {
-        context.add(fault == null ? new Effect.Complete(id, true) : new Effect.Reject(id, fault));
+    /** Completes the command, or rejects it if {@code error} is not null. */
+    private void complete(long id, @Nullable String error) {
+        context.add(error == null ? new Effect.Complete(id, true) : new Effect.Reject(id, error));
     }
 }

@@ -4,17 +4,17 @@ import dev.grapevine.core.Address;
 import java.util.List;
 
 /**
- * What is known about a peer.
+ * A snapshot of a peer and its statistics.
  *
- * @param latencyNanos the last round trip; -1 before the first
- * @param announced transactions and blocks that it announced
- * @param first how many of these it announced before all others
- * @param lagNanos how long after the first peer it announces on average
- * @param delivered transactions and blocks that it delivered
- * @param deliveryNanos how long that takes on average
- * @param unanswered requests that it did not answer in time
- * @param ignored messages that this node does not read
- * @param offence its last one, in words; empty if it has done no harm
+ * @param latencyNanos the last ping round-trip time; -1 before the first
+ * @param announced the transactions and blocks it announced
+ * @param first how many of those it announced before any other peer
+ * @param lagNanos its mean delay behind the first announcement
+ * @param delivered the transactions and blocks it delivered
+ * @param deliveryNanos its mean delivery time
+ * @param timeouts the requests to it that timed out
+ * @param ignored its messages of unsupported types
+ * @param misbehavior its last protocol violation; empty if there was none
  */
 public record BitcoinPeer(
         Address address,
@@ -33,6 +33,6 @@ public record BitcoinPeer(
         long lagNanos,
         long delivered,
         long deliveryNanos,
-        long unanswered,
+        long timeouts,
         long ignored,
-        String offence) {}
+        String misbehavior) {}

@@ -5,7 +5,7 @@ import dev.grapevine.core.Address;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a node is, and the limits within which it works. Each method changes this object and returns it. */
+/** The settings and limits of a node. Setters modify and return this object. */
 public final class BitcoinSettings {
     private static final int MIB = 1 << 20;
 
@@ -15,9 +15,9 @@ public final class BitcoinSettings {
     int outbound;
     int inbound = 114;
     long blockBytes = 256L * MIB;
-    int keptBlocks;
-    long poolBytes = 32L * MIB;
-    boolean listener;
+    int maxBlocks;
+    long mempoolBytes = 32L * MIB;
+    boolean listenOnly;
 
     @Nullable
     Validator validator;
@@ -25,60 +25,64 @@ public final class BitcoinSettings {
     private BitcoinSettings(Network network, Address address) {
         this.network = network;
         this.address = address;
-        boolean isTest = network == Network.REGTEST;
-        outbound = isTest ? 0 : 8;
-        keptBlocks = isTest ? Integer.MAX_VALUE : 144;
+        boolean isRegtest = network == Network.REGTEST;
+        outbound = isRegtest ? 0 : 8;
+        maxBlocks = isRegtest ? Integer.MAX_VALUE : 144;
     }
 
-    /** @param address where other nodes reach this one */
+    /** Returns the defaults for a node that advertises {@code address}. */
     public static BitcoinSettings of(Network network, Address address) {
         return new BitcoinSettings(network, address);
     }
 
-    /** Nodes to stay connected with. */
+    /** Sets the peers to stay connected to. */
     public BitcoinSettings peers(List<Address> peers) {
         this.peers = List.copyOf(peers);
         return this;
     }
 
     /**
-     * How many links the node opens to addresses that it learns; by default 8, and none on {@link Network#REGTEST}.
+     * Sets the connection limits.
      *
-     * @param inbound most links that others open to it
+     * @param outbound automatic connections to learned addresses; 8 by default, or 0 on {@link Network#REGTEST}
+     * @param inbound the maximum number of inbound connections
      */
-    public BitcoinSettings links(int outbound, int inbound) {
-        if (outbound < 0 || inbound < 0) throw new IllegalArgumentException("a negative number of links");
+    public BitcoinSettings connections(int outbound, int inbound) {
+        if (outbound < 0 || inbound < 0)
+            throw new IllegalArgumentException(
+                    "outbound and inbound must not be negative: " + outbound + ", " + inbound);
         this.outbound = outbound;
         this.inbound = inbound;
         return this;
     }
 
     /**
-     * Limits the blocks held, all of them in memory. Older ones are forgotten, and the node no longer calls itself a full
-     * one. By default 256 MiB, and outside of {@link Network#REGTEST} the newest 144.
+     * Limits the stored blocks, which are all in memory. Older ones are pruned, and the node stops advertising
+     * NODE_NETWORK. Defaults to 256 MiB and, except on {@link Network#REGTEST}, 144 blocks.
      */
-    public BitcoinSettings blocks(int most, long bytes) {
-        if (most < 1 || bytes < 1) throw new IllegalArgumentException("a relay needs its newest block");
-        this.keptBlocks = most;
+    public BitcoinSettings blocks(int maxBlocks, long bytes) {
+        if (maxBlocks < 1 || bytes < 1)
+            throw new IllegalArgumentException("maxBlocks and bytes must be positive: " + maxBlocks + ", " + bytes);
+        this.maxBlocks = maxBlocks;
         this.blockBytes = bytes;
         return this;
     }
 
-    /** Limits the bytes of transactions that wait for a block; by default 32 MiB. Those with the lowest fees leave. */
-    public BitcoinSettings poolBytes(long bytes) {
-        this.poolBytes = bytes;
+    /** Limits the mempool size; 32 MiB by default. Transactions with the lowest fee rates are evicted. */
+    public BitcoinSettings mempoolBytes(long bytes) {
+        this.mempoolBytes = bytes;
         return this;
     }
 
-    /** Judges scripts and signatures. */
+    /** Sets the validator for scripts and signatures. */
     public BitcoinSettings validator(Validator validator) {
         this.validator = validator;
         return this;
     }
 
-    /** Only listens to what peers announce: requests, relays and keeps nothing. */
-    public BitcoinSettings listener() {
-        this.listener = true;
+    /** Makes the node record announcements only, without requesting, storing or relaying anything. */
+    public BitcoinSettings listenOnly() {
+        this.listenOnly = true;
         return this;
     }
 }

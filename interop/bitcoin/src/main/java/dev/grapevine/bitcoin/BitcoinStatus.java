@@ -5,13 +5,13 @@ import dev.grapevine.bitcoin.wire.Network;
 import java.util.List;
 
 /**
- * What a node has.
+ * A snapshot of a node's state.
  *
- * @param height of its best block
+ * @param height the height of the best block
  * @param headers the height of the best header, whose block may be missing
- * @param blockBytes the size of the blocks held
- * @param waiting transactions that wait for a block
- * @param addresses of nodes that it could dial
+ * @param blockBytes the size of the stored blocks
+ * @param mempoolSize the number of transactions in the mempool
+ * @param addresses the number of known node addresses
  */
 public record BitcoinStatus(
         Network network,
@@ -19,6 +19,6 @@ public record BitcoinStatus(
         Hash tip,
         int headers,
         long blockBytes,
-        int waiting,
+        int mempoolSize,
         int addresses,
         List<BitcoinPeer> peers) {}

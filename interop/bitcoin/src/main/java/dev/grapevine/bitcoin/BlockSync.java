@@ -1,11 +1,11 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
-import dev.grapevine.bitcoin.Spread.Form;
+import dev.grapevine.bitcoin.Propagation.Form;
 import dev.grapevine.bitcoin.wire.Block;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Header;
-import dev.grapevine.bitcoin.wire.Item;
+import dev.grapevine.bitcoin.wire.InventoryVector;
 import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.bitcoin.wire.Network;
 import java.util.ArrayList;
@@ -15,299 +15,311 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the best chain: headers first, since they are small and prove their work, then the blocks from all peers that
- * have them, lowest first. Announces each new tip.
+ * Headers-first block synchronization: downloads headers, which are small and carry the proof of work, then the blocks
+ * in height order from all peers that have them. Announces each new tip.
  */
 final class BlockSync {
-    private static final int FULL = 2_000; // headers in a message, after which there may be more
-    private static final int MAX_IN_FLIGHT = 16; // blocks requested from one peer
+    private static final int MAX_HEADERS = 2_000; // a full message means that more may follow
+    private static final int MAX_IN_FLIGHT = 16; // blocks per peer
     private static final int WINDOW = 1_024; // blocks beyond the tip
-    private static final int MAX_ANNOUNCED = 8; // headers; also how far behind a node may be and still announce
-    private static final long AGAIN_NANOS = 5 * Context.SECOND; // until another peer is asked too
-    private static final long ANSWER_NANOS = 5 * Context.SECOND; // later headers are news; some peers never answer
-    private static final long PAUSE_NANOS =
-            Context.SECOND / 5; // between two questions to one peer, if there is no answer
-    private static final long OLD_SECONDS = 24 * 60 * 60;
-    private static final int MOST_PATIENCE = 10; // as often may a peer's time pass while a block is on its way
+    private static final int MAX_ANNOUNCED = 8; // headers per announcement; also the lag that still counts as synced
+    private static final long RETRY_NANOS =
+            5 * BitcoinContext.SECOND; // before a block is also requested from another peer
+    private static final long RESPONSE_WINDOW_NANOS =
+            5 * BitcoinContext.SECOND; // later headers count as announcements; some peers never respond
+    private static final long GETHEADERS_INTERVAL_NANOS =
+            BitcoinContext.SECOND / 5; // between unanswered getheaders to one peer
+    private static final long MAX_TIP_AGE_SECONDS = 24 * 60 * 60;
+    private static final int PARTIAL_TIMEOUT_MULT = 10; // timeout multiplier while a message is partly received
 
-    private final Context context;
+    private final BitcoinContext context;
     private final Chain chain;
     private final long timeoutNanos;
-    private final Map<Entry, Long> asked = new HashMap<>(); // when each block was requested last; only looked up
+    private final Map<Entry, Long> requestedAt = new HashMap<>(); // last request time per block; never iterated
 
-    BlockSync(Context context) {
+    BlockSync(BitcoinContext context) {
         this.context = context;
         this.chain = context.chain;
-        this.timeoutNanos = (context.settings.network == Network.REGTEST ? 10 : 60) * Context.SECOND;
+        this.timeoutNanos = (context.settings.network == Network.REGTEST ? 10 : 60) * BitcoinContext.SECOND;
     }
 
-    /** Whether so many blocks are missing that new transactions would mean nothing here. */
-    boolean isBehind() {
+    /** Returns whether the node is in initial block download, during which it ignores transactions. */
+    boolean isInitialDownload() {
         boolean isOld = context.settings.network != Network.REGTEST
-                && chain.tip().header.time() < context.epochSeconds() - OLD_SECONDS;
-        int least = chain.tip().height + MAX_ANNOUNCED;
+                && chain.tip().header.time() < context.epochSeconds() - MAX_TIP_AGE_SECONDS;
+        int minHeight = chain.tip().height + MAX_ANNOUNCED;
         return isOld
-                || chain.bestHeader().height > least
-                        && context.peers.ready().anyMatch(each -> each.best != null && each.best.height > least);
+                || chain.bestHeader().height > minHeight
+                        && context.peers.ready().anyMatch(peer -> peer.best != null && peer.best.height > minHeight);
     }
 
     void onOpen(Peer peer) {
-        if (!context.settings.listener && peer.offers(Peer.NETWORK | Peer.LIMITED)) askHeaders(peer);
+        if (!context.settings.listenOnly && peer.hasService(Peer.NETWORK | Peer.LIMITED)) requestHeaders(peer);
     }
 
-    /** Asks for headers once more, since a peer that was sending them may have stopped. */
-    void askSomebody() {
+    /** Requests headers from a random peer, in case the one that was sending them has stalled. */
+    void requestHeadersFromRandomPeer() {
         List<Peer> peers = context.peers
                 .ready()
-                .filter(each -> each.offers(Peer.NETWORK | Peer.LIMITED))
+                .filter(peer -> peer.hasService(Peer.NETWORK | Peer.LIMITED))
                 .toList();
-        if (!context.settings.listener && !peers.isEmpty()) askHeaders(peers.get(context.random.nextInt(peers.size())));
+        if (!context.settings.listenOnly && !peers.isEmpty())
+            requestHeaders(peers.get(context.random.nextInt(peers.size())));
     }
 
-    /** From one before our best, since some peers say nothing when there is nothing new. */
-    private void askHeaders(Peer peer) {
+    /** Requests headers from the parent of our best, since some peers send nothing if there is nothing new. */
+    private void requestHeaders(Peer peer) {
         Entry best = chain.bestHeader();
-        peer.headersAskedNanos = context.now();
-        peer.unknown = null;
+        peer.getHeadersNanos = context.now();
+        peer.lastUnknownBlock = null;
         context.send(peer, new Message.GetHeaders(chain.locator(best.parent == null ? best : best.parent), Hash.ZERO));
     }
 
-    /** A peer has a block. */
+    /** Handles a block announced by {@code inv}. */
     void onAnnounced(Peer peer, Hash hash) {
-        context.spreads.heard(hash, true, peer, Form.INV);
-        if (context.settings.listener) return;
+        context.propagation.onAnnounced(hash, true, peer, Form.INV);
+        if (context.settings.listenOnly) return;
         Entry entry = chain.find(hash);
         if (entry == null) {
-            peer.unknown = hash;
-            boolean waits = peer.headersAskedNanos >= 0 && context.now() - peer.headersAskedNanos < PAUSE_NANOS;
-            if (waits) context.timers.set(new Timer.AskHeaders(peer), context.now() + PAUSE_NANOS);
-            else askHeaders(peer);
+            peer.lastUnknownBlock = hash;
+            boolean throttled =
+                    peer.getHeadersNanos >= 0 && context.now() - peer.getHeadersNanos < GETHEADERS_INTERVAL_NANOS;
+            if (throttled)
+                context.timers.set(new Timer.RequestHeaders(peer), context.now() + GETHEADERS_INTERVAL_NANOS);
+            else requestHeaders(peer);
         } else {
-            learn(peer, entry);
+            updateBestKnown(peer, entry);
             fetch(peer);
         }
     }
 
-    /** Asks once more if the last answer did not include what the peer announced meanwhile. */
-    void askAgain(Peer peer) {
-        if (peer.unknown != null && chain.find(peer.unknown) == null) askHeaders(peer);
+    /** Requests headers again if the last response did not cover a block announced in the meantime. */
+    void requestMissingHeaders(Peer peer) {
+        if (peer.lastUnknownBlock != null && chain.find(peer.lastUnknownBlock) == null) requestHeaders(peer);
     }
 
-    private static void learn(Peer peer, Entry entry) {
+    private static void updateBestKnown(Peer peer, Entry entry) {
         if (entry.isBetterThan(peer.best)) peer.best = entry;
     }
 
     void onHeaders(Peer peer, List<Header> headers) {
-        boolean isAnswer = peer.headersAskedNanos >= 0 && context.now() - peer.headersAskedNanos < ANSWER_NANOS;
-        peer.headersAskedNanos = -1;
+        boolean isResponse = peer.getHeadersNanos >= 0 && context.now() - peer.getHeadersNanos < RESPONSE_WINDOW_NANOS;
+        peer.getHeadersNanos = -1;
         if (headers.isEmpty()) return;
-        if (!isAnswer) for (Header each : headers) context.spreads.heard(each.hash(), true, peer, Form.HEADERS);
-        if (context.settings.listener) return;
+        if (!isResponse)
+            for (Header header : headers) context.propagation.onAnnounced(header.hash(), true, peer, Form.HEADERS);
+        if (context.settings.listenOnly) return;
         for (int i = 0; i < headers.size(); i++) {
-            Header each = headers.get(i);
-            if (!each.hasProofOfWork()) {
-                context.peers.punish(peer, 100, "header " + each.hash() + " has no proof of work");
+            Header header = headers.get(i);
+            if (!header.hasProofOfWork()) {
+                context.peers.misbehaving(peer, 100, "header " + header.hash() + " has no proof of work");
                 return;
             }
-            if (i > 0 && !each.previous().equals(headers.get(i - 1).hash())) {
-                context.peers.punish(peer, 20, "header " + each.hash() + " does not follow the one before it");
+            if (i > 0 && !header.previous().equals(headers.get(i - 1).hash())) {
+                context.peers.misbehaving(peer, 20, "header " + header.hash() + " does not follow the one before it");
                 return;
             }
         }
         if (chain.find(headers.getFirst().previous()) == null) {
-            // Normal after a reorganisation, when only the newest block is announced.
-            if (!isAnswer) askHeaders(peer);
+            // Expected after a reorg, when only the new tip is announced.
+            if (!isResponse) requestHeaders(peer);
             return;
         }
-        if (chain.isHopeless(headers)) return;
+        if (chain.isTooFarBehind(headers)) return;
         Entry before = chain.bestHeader();
-        for (Header each : headers) if (add(peer, each) == null) break;
+        for (Header header : headers) if (add(peer, header) == null) break;
         if (peer.closed) return;
         boolean isNew = chain.bestHeader() != before;
-        if (headers.size() == FULL && isNew) {
-            askHeaders(peer);
+        if (headers.size() == MAX_HEADERS && isNew) {
+            requestHeaders(peer);
         } else if (isNew && headers.size() > MAX_ANNOUNCED) {
-            // This one gave us everything. By now the others may be asked what they have.
-            for (Peer each : List.copyOf(context.peers.all()))
-                if (each.best != null && !each.has(chain, chain.bestHeader())) askHeaders(each);
+            // Header sync is complete; now find out what the other peers have.
+            for (Peer other : List.copyOf(context.peers.all()))
+                if (other.best != null && !other.has(chain, chain.bestHeader())) requestHeaders(other);
         }
-        askAgain(peer);
+        requestMissingHeaders(peer);
         fetchFromAll();
     }
 
-    /** Adds a header that has its proof of work and a known parent; null if it cannot be used. */
+    /** Adds a header with valid proof of work and a known parent. Returns null if it is not accepted. */
     @Nullable
     Entry add(Peer peer, Header header) {
-        Chain.Added added = chain.add(header, context.epochSeconds());
-        if (added.fault() != null) {
-            context.peers.punish(peer, 100, "header " + header.hash() + ": " + added.fault());
+        Chain.AddResult added = chain.add(header, context.epochSeconds());
+        if (added.error() != null) {
+            context.peers.misbehaving(peer, 100, "header " + header.hash() + ": " + added.error());
             return null;
         }
-        if (added.entry() != null) learn(peer, added.entry());
+        if (added.entry() != null) updateBestKnown(peer, added.entry());
         return added.entry();
     }
 
     private void fetchFromAll() {
-        for (Peer each : List.copyOf(context.peers.all())) fetch(each);
+        for (Peer peer : List.copyOf(context.peers.all())) fetch(peer);
     }
 
-    /** Requests blocks that a peer has and we lack, if they lead to a better chain than ours. */
+    /** Requests missing blocks from a peer if they lead to a chain with more work. */
     private void fetch(Peer peer) {
         if (peer.closed || peer.best == null || !peer.best.isBetterThan(chain.tip())) return;
-        if (peer.blocks.size() > MAX_IN_FLIGHT / 2) return; // so that requests share messages
+        if (peer.blocksInFlight.size() > MAX_IN_FLIGHT / 2) return; // batch the requests
         int height = Math.min(chain.tip().height, peer.best.height);
         while (chain.ancestor(peer.best, height) != chain.at(height)) height--;
         height = Math.max(height + 1, chain.firstWanted());
         int last = Math.min(peer.best.height, height + WINDOW);
-        List<Item> items = new ArrayList<>();
-        for (; height <= last && peer.blocks.size() < MAX_IN_FLIGHT; height++) {
+        List<InventoryVector> items = new ArrayList<>();
+        for (; height <= last && peer.blocksInFlight.size() < MAX_IN_FLIGHT; height++) {
             Entry entry = chain.ancestor(peer.best, height);
             if (entry.invalid) return;
-            Long before = asked.get(entry);
-            if (entry.block != null || peer.blocks.containsKey(entry)) continue;
-            if (before != null && context.now() - before < AGAIN_NANOS) continue;
+            Long before = requestedAt.get(entry);
+            if (entry.block != null || peer.blocksInFlight.containsKey(entry)) continue;
+            if (before != null && context.now() - before < RETRY_NANOS) continue;
             request(peer, entry, items);
         }
         if (!items.isEmpty()) context.send(peer, new Message.GetData(items));
     }
 
-    private void request(Peer peer, Entry entry, List<Item> items) {
-        expect(peer, entry);
-        items.add(new Item(Item.BLOCK | Item.WITNESS, entry.hash()));
+    private void request(Peer peer, Entry entry, List<InventoryVector> items) {
+        markInFlight(peer, entry);
+        items.add(new InventoryVector(InventoryVector.BLOCK | InventoryVector.WITNESS, entry.hash()));
     }
 
-    /** A peer now owes a block. If it does not come soon, others are asked. */
-    void expect(Peer peer, Entry entry) {
-        if (peer.blocks.isEmpty()) context.timers.set(new Timer.Deliver(peer), context.now() + AGAIN_NANOS);
-        asked.put(entry, context.now());
-        peer.blocks.put(entry, context.now());
-        context.spreads.requested(entry.hash(), peer);
+    /** Marks a block as in flight from a peer. If it does not arrive soon, other peers are asked too. */
+    void markInFlight(Peer peer, Entry entry) {
+        if (peer.blocksInFlight.isEmpty())
+            context.timers.set(new Timer.BlockDownload(peer), context.now() + RETRY_NANOS);
+        requestedAt.put(entry, context.now());
+        peer.blocksInFlight.put(entry, context.now());
+        context.propagation.onRequested(entry.hash(), peer);
     }
 
-    /** Requests a block that could not be rebuilt from its compact form. */
-    void fetchWhole(Peer peer, Entry entry) {
-        List<Item> items = new ArrayList<>();
-        peer.blocks.remove(entry);
+    /** Requests the full block after compact block reconstruction failed. */
+    void requestFullBlock(Peer peer, Entry entry) {
+        List<InventoryVector> items = new ArrayList<>();
+        peer.blocksInFlight.remove(entry);
         request(peer, entry, items);
         context.send(peer, new Message.GetData(items));
     }
 
-    /** Some time has passed, and a peer still owes blocks. */
-    void onLate(Peer peer) {
-        peer.blocks.keySet().removeIf(each -> each.block != null || each.connected); // another one was faster
-        if (peer.blocks.isEmpty()) return;
-        long waited = context.now() - peer.blocks.values().iterator().next();
-        if (waited >= timeoutNanos * (peer.envelope.isInside() ? MOST_PATIENCE : 1)) {
-            peer.counts.unanswered += peer.blocks.size();
-            for (Entry each : peer.blocks.keySet())
-                context.publish(new BitcoinEvent.Unanswered(peer.address, each.hash()));
-            context.peers.close(peer, "it did not deliver a block for " + waited / Context.SECOND + " s");
+    /** Handles the download timer of a peer with blocks in flight. */
+    void onDownloadTimer(Peer peer) {
+        peer.blocksInFlight
+                .keySet()
+                .removeIf(inFlight -> inFlight.block != null || inFlight.connected); // another peer was faster
+        if (peer.blocksInFlight.isEmpty()) return;
+        long waited = context.now() - peer.blocksInFlight.values().iterator().next();
+        if (waited >= timeoutNanos * (peer.envelope.hasPartialMessage() ? PARTIAL_TIMEOUT_MULT : 1)) {
+            peer.stats.timeouts += peer.blocksInFlight.size();
+            for (Entry inFlight : peer.blocksInFlight.keySet())
+                context.publish(new BitcoinEvent.RequestTimedOut(peer.address, inFlight.hash()));
+            context.peers.close(peer, "it did not deliver a block for " + waited / BitcoinContext.SECOND + " s");
         } else {
-            context.timers.set(new Timer.Deliver(peer), context.now() + AGAIN_NANOS);
+            context.timers.set(new Timer.BlockDownload(peer), context.now() + RETRY_NANOS);
             fetchFromAll();
         }
     }
 
     void onNotFound(Peer peer, Hash hash) {
         Entry entry = chain.find(hash);
-        if (entry == null || peer.blocks.remove(entry) == null) return;
-        asked.remove(entry);
-        peer.best = null; // until it announces something again
+        if (entry == null || peer.blocksInFlight.remove(entry) == null) return;
+        requestedAt.remove(entry);
+        peer.best = null; // until its next announcement
         fetchFromAll();
     }
 
-    void onGone(Peer peer) {
-        if (peer.blocks.isEmpty()) return;
-        for (Entry each : peer.blocks.keySet()) asked.remove(each);
+    void onDisconnect(Peer peer) {
+        if (peer.blocksInFlight.isEmpty()) return;
+        for (Entry inFlight : peer.blocksInFlight.keySet()) requestedAt.remove(inFlight);
         fetchFromAll();
     }
 
-    /** A peer delivered a block, whether we asked for it or not. */
+    /** Handles a block, solicited or not. */
     void onBlock(Peer peer, Block block) {
         Header header = block.header();
-        if (context.settings.listener) return;
+        if (context.settings.listenOnly) return;
         if (!header.hasProofOfWork()) {
-            context.peers.punish(peer, 100, "block " + header.hash() + " has no proof of work");
+            context.peers.misbehaving(peer, 100, "block " + header.hash() + " has no proof of work");
             return;
         }
         if (chain.find(header.previous()) == null) {
-            askHeaders(peer);
+            requestHeaders(peer);
             return;
         }
-        if (chain.find(header.hash()) == null && chain.isHopeless(List.of(header))) return;
+        if (chain.find(header.hash()) == null && chain.isTooFarBehind(List.of(header))) return;
         Entry entry = add(peer, header);
         if (entry != null) onBlock(peer, entry, block, false);
     }
 
-    /** @param rebuilt from a compact block, which may fail without anybody's fault */
-    void onBlock(Peer peer, Entry entry, Block block, boolean rebuilt) {
-        Long since = peer.blocks.remove(entry);
-        if (since != null && !peer.blocks.isEmpty()) {
-            peer.blocks.replaceAll((each, at) -> context.now()); // its time counts from its last delivery
+    /**
+     * Validates and stores a block. A {@code reconstructed} compact block may be invalid through no fault of the peer.
+     */
+    void onBlock(Peer peer, Entry entry, Block block, boolean reconstructed) {
+        Long since = peer.blocksInFlight.remove(entry);
+        if (since != null && !peer.blocksInFlight.isEmpty()) {
+            peer.blocksInFlight.replaceAll(
+                    (inFlight, requestedNanos) -> context.now()); // restart the timeout after each delivery
         }
-        boolean isPast = since == null && entry.height < chain.firstWanted();
-        if (entry.block != null || entry.connected || isPast) {
+        boolean isPruned = since == null && entry.height < chain.firstWanted();
+        if (entry.block != null || entry.connected || isPruned) {
             fetch(peer);
             return;
         }
-        Block.Fault fault = block.fault();
-        if (fault != null) {
-            asked.remove(entry);
-            if (rebuilt) {
-                fetchWhole(peer, entry);
+        Block.ValidationError error = block.validate();
+        if (error != null) {
+            requestedAt.remove(entry);
+            if (reconstructed) {
+                requestFullBlock(peer, entry);
                 return;
             }
-            if (fault.certain()) chain.invalidate(entry);
-            context.peers.punish(peer, 100, "block " + entry.hash() + ": " + fault.reason());
+            if (error.permanent()) chain.invalidate(entry);
+            context.peers.misbehaving(peer, 100, "block " + entry.hash() + ": " + error.reason());
             fetchFromAll();
             return;
         }
-        hold(entry, block);
-        context.spreads.delivered(entry, peer);
-        if (chain.tip() == entry) context.compact.onFirst(peer);
+        store(entry, block);
+        context.propagation.onDelivered(entry, peer);
+        if (chain.tip() == entry) context.compact.onNewTip(peer);
         fetch(peer);
     }
 
-    /** Takes a block from the application. Returns why it is refused, or null. */
+    /** Accepts a block from the application. Returns the reason for rejecting it, or null. */
     @Nullable
     String submit(Block block) {
         if (!block.header().hasProofOfWork()) return "it has no proof of work";
-        if (chain.find(block.header().previous()) == null) return "the block before it is unknown";
-        Chain.Added added = chain.add(block.header(), context.epochSeconds());
-        if (added.fault() != null) return added.fault();
+        if (chain.find(block.header().previous()) == null) return "its parent is unknown";
+        Chain.AddResult added = chain.add(block.header(), context.epochSeconds());
+        if (added.error() != null) return added.error();
         if (added.entry() == null) return "its time is more than two hours ahead";
-        Block.Fault fault = block.fault();
-        if (fault != null) return fault.reason();
-        if (added.entry().block == null) hold(added.entry(), block);
+        Block.ValidationError error = block.validate();
+        if (error != null) return error.reason();
+        if (added.entry().block == null) store(added.entry(), block);
         return null;
     }
 
-    private void hold(Entry entry, Block block) {
-        asked.remove(entry);
-        boolean wasBehind = isBehind();
-        Chain.Change change = chain.hold(entry, block);
+    private void store(Entry entry, Block block) {
+        requestedAt.remove(entry);
+        boolean wasBehind = isInitialDownload();
+        Chain.Change change = chain.store(entry, block);
         if (change == null) return;
         List<Block> removed = new ArrayList<>();
-        for (Entry each : change.removed()) {
-            Block old = each.block == null ? null : Block.of(each.block);
-            context.coins.remove(old);
+        for (Entry changed : change.removed()) {
+            Block old = changed.block == null ? null : Block.of(changed.block);
+            context.utxos.remove(old);
             if (old != null) removed.add(old);
         }
         List<Block> added = new ArrayList<>();
-        for (Entry each : change.added()) {
-            Block next = each == entry ? block : each.block == null ? null : Block.of(each.block);
-            context.coins.add(next);
+        for (Entry changed : change.added()) {
+            Block next = changed == entry ? block : changed.block == null ? null : Block.of(changed.block);
+            context.utxos.add(next);
             if (next != null) added.add(next);
         }
-        context.transactions.onChange(removed, added);
+        context.transactions.onChainChange(removed, added);
         Entry tip = chain.tip();
         context.publish(new BitcoinEvent.TipChanged(
                 tip.hash(),
                 tip.height,
-                removed.stream().map(each -> each.header().hash()).toList(),
+                removed.stream().map(changed -> changed.header().hash()).toList(),
                 added.size()));
-        if (isBehind()) return;
-        if (wasBehind) context.handshake.tellFees();
+        if (isInitialDownload()) return;
+        if (wasBehind) context.handshake.updateFeeFilters();
         announce(tip);
     }
 
@@ -315,15 +327,15 @@ final class BlockSync {
         for (Peer peer : List.copyOf(context.peers.all())) {
             if (!peer.ready || peer.has(chain, tip)) continue;
             List<Header> headers = new ArrayList<>();
-            Entry each = tip;
-            while (each.parent != null && headers.size() < MAX_ANNOUNCED && !peer.has(chain, each)) {
-                headers.addFirst(each.header);
-                each = each.parent;
+            Entry cursor = tip;
+            while (cursor.parent != null && headers.size() < MAX_ANNOUNCED && !peer.has(chain, cursor)) {
+                headers.addFirst(cursor.header);
+                cursor = cursor.parent;
             }
-            boolean connects = peer.has(chain, each);
+            boolean connects = peer.has(chain, cursor);
             if (peer.wantsHeaders && connects) context.send(peer, new Message.Headers(headers));
-            else context.send(peer, new Message.Inv(List.of(new Item(Item.BLOCK, tip.hash()))));
-            peer.sent = tip;
+            else context.send(peer, new Message.Inv(List.of(new InventoryVector(InventoryVector.BLOCK, tip.hash()))));
+            peer.bestSent = tip;
         }
     }
 }

@@ -14,24 +14,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tree of headers, and the blocks that are held. The chain with the most work counts; of two equal ones, the first.
- * Memory: some 350 bytes for each header, and the blocks within the limits of the settings. Blocks are forgotten from the
- * lowest, headers only on branches that fell far behind.
+ * The block index: a tree of headers, and the stored blocks. The chain with the most work wins, and the first seen
+ * breaks a tie. Each header takes about 350 bytes, and blocks are limited by the settings. The oldest blocks are pruned
+ * first; headers are only pruned on stale branches.
  */
 final class Chain {
     private static final int MAX_SIDE_HEADERS = 20_000;
-    private static final int BEHIND =
-            144; // blocks; a new branch that ends with less work than that below ours is ignored
-    private static final int EARLY_SECONDS = 2 * 60 * 60;
+    private static final int MAX_FORK_LAG = 144; // in blocks of work; a new branch further behind is ignored
+    private static final int MAX_FUTURE_SECONDS = 2 * 60 * 60;
 
-    /** A header in its place, perhaps with its block. */
+    /** A block index entry, with its block if that is stored. */
     static final class Entry {
         final Header header;
         final @Nullable Entry parent;
         final int height;
-        final BigInteger work; // of the whole chain up to here
+        final BigInteger work; // cumulative chain work
         byte @Nullable [] block;
-        boolean connected; // this block and all before it have been here
+        boolean connected; // this block and all its ancestors have been received
         boolean invalid;
 
         private Entry(Header header, @Nullable Entry parent) {
@@ -51,14 +50,14 @@ final class Chain {
     }
 
     /**
-     * The outcome of a new header.
+     * The result of adding a header.
      *
-     * @param fault why it breaks the rules; null for a good one and for one from the future
+     * @param error why it is invalid; null if it is valid or merely too far in the future
      */
-    record Added(@Nullable Entry entry, @Nullable String fault) {}
+    record AddResult(@Nullable Entry entry, @Nullable String error) {}
 
     /**
-     * How the best chain changed.
+     * A change of the best chain.
      *
      * @param removed newest first
      * @param added oldest first
@@ -66,19 +65,20 @@ final class Chain {
     record Change(List<Entry> removed, List<Entry> added) {}
 
     private final Network network;
-    private final int keptBlocks;
+    private final int maxBlocks;
     private final long maxBlockBytes;
-    private final Map<Hash, Entry> entries = new HashMap<>(); // only looked up, but for trimming
-    private final List<Entry> headers = new ArrayList<>(); // the best chain of headers, by height
-    private final List<Entry> active = new ArrayList<>(); // the best chain of blocks, by height
-    private final Map<Entry, List<Entry>> waiting = new HashMap<>(); // blocks whose parent is not connected, by parent
-    private final ArrayDeque<Entry> held = new ArrayDeque<>(); // entries with blocks, in the order of arrival
+    private final Map<Hash, Entry> entries = new HashMap<>(); // iteration order does not matter
+    private final List<Entry> headers = new ArrayList<>(); // best header chain, by height
+    private final List<Entry> active = new ArrayList<>(); // active block chain, by height
+    private final Map<Entry, List<Entry>> unconnected =
+            new HashMap<>(); // blocks whose parent is not connected yet, by parent
+    private final ArrayDeque<Entry> stored = new ArrayDeque<>(); // entries with blocks, in arrival order
     private long blockBytes;
-    private boolean forgot;
+    private boolean pruned;
 
     Chain(BitcoinSettings settings) {
         network = settings.network;
-        keptBlocks = settings.keptBlocks;
+        maxBlocks = settings.maxBlocks;
         maxBlockBytes = settings.blockBytes;
         Entry genesis = new Entry(network.genesis(), null);
         genesis.connected = true;
@@ -92,12 +92,12 @@ final class Chain {
         return entries.get(hash);
     }
 
-    /** The newest block of the best chain. */
+    /** Returns the tip of the active chain. */
     Entry tip() {
         return active.getLast();
     }
 
-    /** The newest header of the chain with the most work, whose blocks may be missing. */
+    /** Returns the header with the most work, whose block may be missing. */
     Entry bestHeader() {
         return headers.getLast();
     }
@@ -106,24 +106,24 @@ final class Chain {
         return entry.height < active.size() && active.get(entry.height) == entry;
     }
 
-    /** A block of the best chain. */
+    /** Returns the active chain's entry at {@code height}. */
     Entry at(int height) {
         return active.get(height);
     }
 
-    /** Whether every block since the first is held. */
-    boolean isWhole() {
-        boolean isEmpty = headers.size() == 1 && network != Network.REGTEST; // others have had blocks for years
-        return !forgot && !isEmpty && keptBlocks >= headers.size();
+    /** Returns whether every block since genesis is stored. */
+    boolean hasAllBlocks() {
+        boolean isEmpty = headers.size() == 1 && network != Network.REGTEST; // a public network is never at genesis
+        return !pruned && !isEmpty && maxBlocks >= headers.size();
     }
 
     long blockBytes() {
         return blockBytes;
     }
 
-    /** The entry at {@code height} on the way to {@code of}. */
-    Entry ancestor(Entry of, int height) {
-        Entry entry = of;
+    /** Returns the ancestor of {@code descendant} at {@code height}. */
+    Entry ancestor(Entry descendant, int height) {
+        Entry entry = descendant;
         while (entry.height > height) {
             if (headers.size() > entry.height && headers.get(entry.height) == entry) return headers.get(height);
             entry = parent(entry);
@@ -132,11 +132,11 @@ final class Chain {
     }
 
     private static Entry parent(Entry entry) {
-        if (entry.parent == null) throw new IllegalStateException("the first block has no parent");
+        if (entry.parent == null) throw new IllegalStateException("the genesis block has no parent");
         return entry.parent;
     }
 
-    /** Hashes from {@code from} backwards: ten single steps, then each twice as long, at last the first block. */
+    /** Returns a block locator: ten consecutive hashes, then exponentially growing steps, and finally genesis. */
     List<Hash> locator(Entry from) {
         List<Hash> hashes = new ArrayList<>();
         int step = 1;
@@ -148,131 +148,132 @@ final class Chain {
         return hashes;
     }
 
-    /** The first of {@code known} that is on the best chain; else the first block. */
-    Entry fork(List<Hash> known) {
-        for (Hash hash : known) {
+    /** Returns the first locator entry on the active chain, or genesis. */
+    Entry findFork(List<Hash> locator) {
+        for (Hash hash : locator) {
             Entry entry = entries.get(hash);
             if (entry != null && isActive(entry)) return entry;
         }
         return active.getFirst();
     }
 
-    /** Whether headers that follow a known one end too far behind our best chain to be worth their memory. */
-    boolean isHopeless(List<Header> headers) {
+    /** Returns whether the headers end too far behind the active chain to be worth storing. */
+    boolean isTooFarBehind(List<Header> headers) {
         Entry parent = entries.get(headers.getFirst().previous());
         if (parent == null) return false;
         BigInteger work = parent.work;
-        for (Header each : headers) work = work.add(each.work());
-        BigInteger margin = tip().header.work().multiply(BigInteger.valueOf(BEHIND));
+        for (Header header : headers) work = work.add(header.work());
+        BigInteger margin = tip().header.work().multiply(BigInteger.valueOf(MAX_FORK_LAG));
         return work.compareTo(tip().work.subtract(margin)) < 0;
     }
 
     /**
-     * Adds a header that has its proof of work and whose parent is known.
+     * Adds a header with valid proof of work and a known parent.
      *
-     * @param nowSeconds the time of day, seconds since 1970
+     * @param nowSeconds the wall clock in seconds since the epoch
      */
-    Added add(Header header, long nowSeconds) {
+    AddResult add(Header header, long nowSeconds) {
         Entry known = entries.get(header.hash());
-        if (known != null) return new Added(known, known.invalid ? "its block is invalid" : null);
+        if (known != null) return new AddResult(known, known.invalid ? "its block is invalid" : null);
         Entry parent = entries.get(header.previous());
-        if (parent == null) return new Added(null, null); // its branch was just forgotten
-        if (parent.invalid) return new Added(null, "it follows an invalid block");
+        if (parent == null) return new AddResult(null, null); // its branch was just pruned
+        if (parent.invalid) return new AddResult(null, "it follows an invalid block");
         int bits = Difficulty.next(network, this, parent, header.time());
         if (header.bits() != bits)
-            return new Added(
+            return new AddResult(
                     null, "its target is " + Integer.toHexString(header.bits()) + ", not " + Integer.toHexString(bits));
-        if (header.time() <= medianTime(parent)) return new Added(null, "its time is before that of earlier blocks");
-        if (header.time() > nowSeconds + EARLY_SECONDS) return new Added(null, null); // it may come again later
+        if (header.time() <= medianTimePast(parent))
+            return new AddResult(null, "its time is not after the median time past");
+        if (header.time() > nowSeconds + MAX_FUTURE_SECONDS) return new AddResult(null, null); // may be accepted later
         Entry entry = new Entry(header, parent);
         entries.put(entry.hash(), entry);
-        if (entry.isBetterThan(bestHeader())) lead(headers, entry);
+        if (entry.isBetterThan(bestHeader())) setTip(headers, entry);
         if (entries.size() - headers.size() > MAX_SIDE_HEADERS) trim();
-        return new Added(entry, null);
+        return new AddResult(entry, null);
     }
 
-    private static long medianTime(Entry parent) {
+    private static long medianTimePast(Entry parent) {
         long[] times = new long[11];
         int count = 0;
-        for (Entry each = parent; each != null && count < times.length; each = each.parent)
-            times[count++] = each.header.time();
+        for (Entry cursor = parent; cursor != null && count < times.length; cursor = cursor.parent)
+            times[count++] = cursor.header.time();
         Arrays.sort(times, 0, count);
         return times[count / 2];
     }
 
-    /** Makes {@code chain} end with {@code entry}; returns what changed. */
-    private static Change lead(List<Entry> chain, Entry entry) {
+    /** Reorganizes {@code chain} to end at {@code entry} and returns the change. */
+    private static Change setTip(List<Entry> chain, Entry entry) {
         List<Entry> removed = new ArrayList<>();
         ArrayDeque<Entry> added = new ArrayDeque<>();
-        Entry each = entry;
-        while (each.height >= chain.size() || chain.get(each.height) != each) {
-            added.addFirst(each);
-            each = parent(each);
+        Entry cursor = entry;
+        while (cursor.height >= chain.size() || chain.get(cursor.height) != cursor) {
+            added.addFirst(cursor);
+            cursor = parent(cursor);
         }
-        while (chain.size() > each.height + 1) removed.add(chain.removeLast());
+        while (chain.size() > cursor.height + 1) removed.add(chain.removeLast());
         chain.addAll(added);
         return new Change(removed, List.copyOf(added));
     }
 
     private void trim() {
-        int least = tip().height - BEHIND;
+        int minHeight = tip().height - MAX_FORK_LAG;
         entries.values()
-                .removeIf(each -> each.height < least
-                        && !isActive(each)
-                        && (each.height >= headers.size() || headers.get(each.height) != each));
-        waiting.keySet().removeIf(each -> entries.get(each.hash()) != each);
+                .removeIf(cursor -> cursor.height < minHeight
+                        && !isActive(cursor)
+                        && (cursor.height >= headers.size() || headers.get(cursor.height) != cursor));
+        unconnected.keySet().removeIf(cursor -> entries.get(cursor.hash()) != cursor);
     }
 
-    /** The first height whose block is worth fetching. */
+    /** Returns the lowest height whose block is worth downloading. */
     int firstWanted() {
-        return Math.max(1, bestHeader().height - keptBlocks + 1);
+        return Math.max(1, bestHeader().height - maxBlocks + 1);
     }
 
     /**
-     * Keeps a block whose contents were checked.
+     * Stores a validated block.
      *
-     * @return the change of the best chain; null if there is none
+     * @return the change of the active chain, or null
      */
     @Nullable
-    Change hold(Entry entry, Block block) {
+    Change store(Entry entry, Block block) {
         byte[] bytes = block.bytes(true);
         entry.block = bytes;
-        held.add(entry);
+        stored.add(entry);
         blockBytes += bytes.length;
-        while (held.size() > 1 && (held.size() > keptBlocks || blockBytes > maxBlockBytes)) forget(held.remove());
+        while (stored.size() > 1 && (stored.size() > maxBlocks || blockBytes > maxBlockBytes)) prune(stored.remove());
         Entry parent = parent(entry);
         Entry start = entry;
         if (!parent.connected && entry.height > firstWanted()) {
-            waiting.computeIfAbsent(parent, none -> new ArrayList<>()).add(entry);
-            start = headers.get(firstWanted()); // it may have waited for one that nobody wants any more
+            unconnected.computeIfAbsent(parent, key -> new ArrayList<>()).add(entry);
+            start = headers.get(firstWanted()); // it may have been waiting for a block that is no longer wanted
             if (start.connected || start.block == null) return null;
         }
         Entry best = tip();
         ArrayDeque<Entry> connected = new ArrayDeque<>(List.of(start));
-        for (Entry each; (each = connected.poll()) != null; ) {
-            each.connected = true;
-            if (each.isBetterThan(best)) best = each;
-            List<Entry> next = waiting.remove(each);
+        for (Entry cursor; (cursor = connected.poll()) != null; ) {
+            cursor.connected = true;
+            if (cursor.isBetterThan(best)) best = cursor;
+            List<Entry> next = unconnected.remove(cursor);
             if (next != null) connected.addAll(next);
         }
-        return best == tip() ? null : lead(active, best);
+        return best == tip() ? null : setTip(active, best);
     }
 
-    private void forget(Entry entry) {
+    private void prune(Entry entry) {
         if (entry.block == null) return;
         blockBytes -= entry.block.length;
         entry.block = null;
-        forgot = true;
+        pruned = true;
     }
 
-    /** Nobody shall follow this header, whoever sends it. */
+    /** Marks an entry and its descendants as invalid. */
     void invalidate(Entry entry) {
         entry.invalid = true;
         Entry best = active.getLast();
-        for (Entry each : entries.values()) {
-            if (each.height >= entry.height && ancestor(each, entry.height) == entry) each.invalid = true;
-            else if (!each.invalid && each.isBetterThan(best)) best = each;
+        for (Entry cursor : entries.values()) {
+            if (cursor.height >= entry.height && ancestor(cursor, entry.height) == entry) cursor.invalid = true;
+            else if (!cursor.invalid && cursor.isBetterThan(best)) best = cursor;
         }
-        lead(headers, best);
+        setTip(headers, best);
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.Chain.Entry;
-import dev.grapevine.bitcoin.Spread.Form;
+import dev.grapevine.bitcoin.Propagation.Form;
 import dev.grapevine.bitcoin.wire.Block;
 import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.bitcoin.wire.ShortIds;
@@ -16,81 +16,87 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Rebuilds new blocks from the transactions that we have already. The three peers that were first with recent blocks push
- * theirs in this form; the rest announce as usual.
+ * Reconstructs compact blocks (BIP 152) from the mempool. The three peers that most recently delivered a new tip first
+ * are put in high-bandwidth mode; the rest announce as usual.
  */
 final class CompactBlocks {
-    private static final int PUSHERS = 3;
+    private static final int MAX_HIGH_BANDWIDTH_PEERS = 3;
 
-    /** A block in the making, one for each peer. */
-    record Partial(Entry entry, Transaction[] transactions, List<Integer> missing) {}
+    /** A partly reconstructed block; at most one per peer. */
+    record PartialBlock(Entry entry, Transaction[] transactions, List<Integer> missing) {}
 
-    private final Context context;
-    private final ArrayDeque<Peer> pushers = new ArrayDeque<>();
+    private final BitcoinContext context;
+    private final ArrayDeque<Peer> highBandwidthPeers = new ArrayDeque<>();
 
-    CompactBlocks(Context context) {
+    CompactBlocks(BitcoinContext context) {
         this.context = context;
     }
 
-    /** Peers that we chose push from the start, while there are places. Some programs ignore a later wish. */
+    /**
+     * Puts outbound peers in high-bandwidth mode at once while slots are free; some implementations ignore a later
+     * request.
+     */
     void onOpen(Peer peer) {
         if (peer.protocol() < Handshake.COMPACT) return;
-        pushers.removeIf(each -> each.closed);
-        boolean push = !peer.isInbound() && pushers.size() < PUSHERS;
-        if (push) pushers.add(peer);
-        context.send(peer, new Message.SendCompact(push, 2));
+        highBandwidthPeers.removeIf(other -> other.closed);
+        boolean highBandwidth = !peer.isInbound() && highBandwidthPeers.size() < MAX_HIGH_BANDWIDTH_PEERS;
+        if (highBandwidth) highBandwidthPeers.add(peer);
+        context.send(peer, new Message.SendCompact(highBandwidth, 2));
     }
 
-    /** A peer was the first to deliver a new tip. */
-    void onFirst(Peer peer) {
-        if (peer.closed || !peer.readsCompact || context.chain.bestHeader() != context.chain.tip()) return;
-        pushers.removeIf(each -> each.closed);
-        if (pushers.remove(peer)) {
-            pushers.add(peer);
+    /** Switches the peer that delivered a new tip first to high-bandwidth mode. */
+    void onNewTip(Peer peer) {
+        if (peer.closed || !peer.supportsCompact || context.chain.bestHeader() != context.chain.tip()) return;
+        highBandwidthPeers.removeIf(other -> other.closed);
+        if (highBandwidthPeers.remove(peer)) {
+            highBandwidthPeers.add(peer);
             return;
         }
-        if (pushers.size() == PUSHERS) context.send(pushers.remove(), new Message.SendCompact(false, 2));
-        pushers.add(peer);
+        if (highBandwidthPeers.size() == MAX_HIGH_BANDWIDTH_PEERS)
+            context.send(highBandwidthPeers.remove(), new Message.SendCompact(false, 2));
+        highBandwidthPeers.add(peer);
         context.send(peer, new Message.SendCompact(true, 2));
     }
 
     void onCompactBlock(Peer peer, Message.CompactBlock compact) {
-        context.spreads.heard(compact.header().hash(), true, peer, Form.COMPACT_BLOCK);
-        if (context.settings.listener) return;
+        context.propagation.onAnnounced(compact.header().hash(), true, peer, Form.COMPACT_BLOCK);
+        if (context.settings.listenOnly) return;
         if (!compact.header().hasProofOfWork()) {
-            context.peers.punish(peer, 100, "block " + compact.header().hash() + " has no proof of work");
+            context.peers.misbehaving(peer, 100, "block " + compact.header().hash() + " has no proof of work");
             return;
         }
         if (context.chain.find(compact.header().previous()) == null) {
-            context.sync.onAnnounced(peer, compact.header().hash()); // asks for the headers between
+            context.sync.onAnnounced(peer, compact.header().hash()); // requests the missing headers
             return;
         }
-        if (context.chain.isHopeless(List.of(compact.header()))) return;
+        if (context.chain.isTooFarBehind(List.of(compact.header()))) return;
         Entry entry = context.sync.add(peer, compact.header());
         if (entry == null || entry.block != null || entry.connected) return;
-        if (peer.partial != null && peer.partial.entry == entry) return; // it owes the rest already
-        context.sync.expect(peer, entry);
+        if (peer.partial != null && peer.partial.entry == entry) return; // getblocktxn is already outstanding
+        context.sync.markInFlight(peer, entry);
         if (new HashSet<>(compact.shortIds()).size() < compact.shortIds().size()) {
-            context.sync.fetchWhole(peer, entry);
+            context.sync.requestFullBlock(peer, entry);
             return;
         }
         Transaction[] transactions =
-                new Transaction[compact.shortIds().size() + compact.given().size()];
-        for (Message.Given each : compact.given()) transactions[each.index()] = each.transaction();
-        ShortIds names = ShortIds.of(compact);
-        Map<Long, List<Transaction>> known = new HashMap<>(); // only looked up
-        for (Pool.Entry each : context.pool.entries())
-            known.computeIfAbsent(names.id(each.transaction), none -> new ArrayList<>(1))
-                    .add(each.transaction);
+                new Transaction[compact.shortIds().size() + compact.prefilled().size()];
+        for (Message.PrefilledTransaction prefilled : compact.prefilled())
+            transactions[prefilled.index()] = prefilled.transaction();
+        ShortIds shortIds = ShortIds.of(compact);
+        Map<Long, List<Transaction>> byShortId = new HashMap<>(); // never iterated
+        for (Mempool.Entry pooled : context.mempool.entries())
+            byShortId
+                    .computeIfAbsent(shortIds.id(pooled.transaction), key -> new ArrayList<>(1))
+                    .add(pooled.transaction);
         List<Integer> missing = new ArrayList<>();
         int next = 0;
         for (int i = 0; i < transactions.length; i++) {
             if (transactions[i] != null) continue;
-            List<Transaction> found = known.getOrDefault(compact.shortIds().get(next++), List.of());
+            List<Transaction> found = byShortId.getOrDefault(compact.shortIds().get(next++), List.of());
             if (found.size() == 1) transactions[i] = found.getFirst();
             else missing.add(i);
         }
-        Partial partial = new Partial(entry, transactions, missing);
+        PartialBlock partial = new PartialBlock(entry, transactions, missing);
         if (missing.isEmpty()) {
             finish(peer, partial);
         } else {
@@ -99,21 +105,22 @@ final class CompactBlocks {
         }
     }
 
-    void onTransactions(Peer peer, Message.BlockTransactions answer) {
-        Partial partial = peer.partial;
-        if (partial == null || !partial.entry.hash().equals(answer.block())) return;
+    void onTransactions(Peer peer, Message.BlockTransactions response) {
+        PartialBlock partial = peer.partial;
+        if (partial == null || !partial.entry.hash().equals(response.block())) return;
         peer.partial = null;
-        if (answer.transactions().size() != partial.missing.size()) {
-            context.peers.punish(
-                    peer, 100, answer.transactions().size() + " transactions instead of " + partial.missing.size());
+        if (response.transactions().size() != partial.missing.size()) {
+            context.peers.misbehaving(
+                    peer, 100, response.transactions().size() + " transactions instead of " + partial.missing.size());
             return;
         }
         for (int i = 0; i < partial.missing.size(); i++)
-            partial.transactions[partial.missing.get(i)] = answer.transactions().get(i);
+            partial.transactions[partial.missing.get(i)] =
+                    response.transactions().get(i);
         finish(peer, partial);
     }
 
-    private void finish(Peer peer, Partial partial) {
+    private void finish(Peer peer, PartialBlock partial) {
         List<Transaction> all =
                 Arrays.stream(partial.transactions).map(Objects::requireNonNull).toList();
         context.sync.onBlock(peer, partial.entry, new Block(partial.entry.header, all), true);

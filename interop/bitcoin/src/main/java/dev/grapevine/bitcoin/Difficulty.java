@@ -5,25 +5,24 @@ import dev.grapevine.bitcoin.wire.Header;
 import dev.grapevine.bitcoin.wire.Network;
 import java.math.BigInteger;
 
-/** How hard the next block must be to find: every 2016 blocks the target follows the time that the last ones took. */
+/** Difficulty retargeting: every 2016 blocks, the target is scaled by the time that the last period took. */
 final class Difficulty {
     private static final int PERIOD = 2_016;
     private static final long PERIOD_SECONDS = 14L * 24 * 60 * 60;
-    private static final int TEST_PAUSE_SECONDS = 20 * 60;
+    private static final int TESTNET_GAP_SECONDS = 20 * 60;
 
     private Difficulty() {}
 
-    /** The bits that a block after {@code parent} must have. */
+    /** Returns the {@code bits} required of a child of {@code parent}. */
     static int next(Network network, Chain chain, Entry parent, long time) {
-        int easiest = network.genesis().bits();
-        if (network == Network.REGTEST) return easiest;
-        boolean test = network == Network.TESTNET3 || network == Network.TESTNET4;
+        int powLimit = network.genesis().bits();
+        if (network == Network.REGTEST) return powLimit;
+        boolean testnet = network == Network.TESTNET3 || network == Network.TESTNET4;
         if ((parent.height + 1) % PERIOD != 0) {
-            if (!test) return parent.header.bits();
-            if (time > parent.header.time() + TEST_PAUSE_SECONDS)
-                return easiest; // so that tests need not wait for long
+            if (!testnet) return parent.header.bits();
+            if (time > parent.header.time() + TESTNET_GAP_SECONDS) return powLimit; // the testnet 20-minute rule
             Entry last = parent;
-            while (last.parent != null && last.height % PERIOD != 0 && last.header.bits() == easiest)
+            while (last.parent != null && last.height % PERIOD != 0 && last.header.bits() == powLimit)
                 last = last.parent;
             return last.header.bits();
         }
@@ -33,6 +32,6 @@ final class Difficulty {
         int bits = network == Network.TESTNET4 ? first.header.bits() : parent.header.bits(); // BIP 94
         BigInteger target =
                 Header.target(bits).multiply(BigInteger.valueOf(seconds)).divide(BigInteger.valueOf(PERIOD_SECONDS));
-        return Header.bits(target.min(Header.target(easiest)));
+        return Header.bits(target.min(Header.target(powLimit)));
     }
 }

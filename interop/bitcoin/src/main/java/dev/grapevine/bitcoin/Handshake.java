@@ -7,33 +7,34 @@ import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import java.util.List;
 
-/** Both sides say who they are, agree on features, and accept each other. Nothing else counts before that. */
+/** The version handshake and feature negotiation. Other messages are ignored until it completes. */
 final class Handshake {
     static final int PROTOCOL = 70_016;
     static final int SENDHEADERS = 70_012;
     static final int FEEFILTER = 70_013;
     static final int COMPACT = 70_014;
-    private static final int LEAST_PROTOCOL = 70_001;
+    private static final int MIN_PROTOCOL = 70_001;
     private static final String AGENT = "/Grapevine:0.1.0/";
-    private static final long OUTBOUND_NANOS = 10 * Context.SECOND;
-    private static final long INBOUND_NANOS = 60 * Context.SECOND;
-    private static final Address NOWHERE = new Address(0, 0, 0, true);
+    private static final long OUTBOUND_TIMEOUT_NANOS = 10 * BitcoinContext.SECOND;
+    private static final long INBOUND_TIMEOUT_NANOS = 60 * BitcoinContext.SECOND;
+    private static final Address UNSPECIFIED = new Address(0, 0, 0, true);
 
-    private final Context context;
+    private final BitcoinContext context;
 
-    Handshake(Context context) {
+    Handshake(BitcoinContext context) {
         this.context = context;
     }
 
-    /** The services of this node: blocks, if it has them all, and witnesses. */
+    /** Returns the local service bits: NODE_WITNESS, and NODE_NETWORK if all blocks are stored. */
     long services() {
-        if (context.settings.listener) return 0;
-        return Peer.WITNESS | (context.chain.isWhole() ? Peer.NETWORK : 0);
+        if (context.settings.listenOnly) return 0;
+        return Peer.WITNESS | (context.chain.hasAllBlocks() ? Peer.NETWORK : 0);
     }
 
     void onOpen(Peer peer) {
         context.timers.set(
-                new Timer.Handshake(peer), context.now() + (peer.isInbound() ? INBOUND_NANOS : OUTBOUND_NANOS));
+                new Timer.Handshake(peer),
+                context.now() + (peer.isInbound() ? INBOUND_TIMEOUT_NANOS : OUTBOUND_TIMEOUT_NANOS));
         if (!peer.isInbound()) sendVersion(peer);
     }
 
@@ -45,7 +46,7 @@ final class Handshake {
                         services(),
                         context.epochSeconds(),
                         PeerAddress.of(0, 0, peer.address),
-                        PeerAddress.of(0, services(), NOWHERE),
+                        PeerAddress.of(0, services(), UNSPECIFIED),
                         peer.nonce,
                         AGENT,
                         context.chain.tip().height,
@@ -58,16 +59,16 @@ final class Handshake {
             return;
         }
         peer.version = version;
-        if (version.version() < LEAST_PROTOCOL) {
+        if (version.version() < MIN_PROTOCOL) {
             context.peers.close(peer, "its protocol " + version.version() + " is too old");
             return;
         }
-        if (peer.isInbound() && version.nonce() != 0 && context.peers.isOwn(version.nonce())) {
-            context.peers.closeDialled(version.nonce());
-            context.peers.close(peer, "it is this node");
+        if (peer.isInbound() && version.nonce() != 0 && context.peers.isOwnNonce(version.nonce())) {
+            context.peers.closeSelfConnection(version.nonce());
+            context.peers.close(peer, "connected to self");
             return;
         }
-        if (peer.origin == Peer.Origin.FOUND && !peer.offers(Peer.NETWORK | Peer.LIMITED)) {
+        if (peer.origin == Peer.Origin.AUTOMATIC && !peer.hasService(Peer.NETWORK | Peer.LIMITED)) {
             context.peers.close(peer, "it has no blocks");
             return;
         }
@@ -77,60 +78,60 @@ final class Handshake {
             context.send(peer, Signal.SENDADDRV2);
         }
         context.send(peer, Signal.VERACK);
-        open(peer);
+        completeIfReady(peer);
     }
 
     void onSignal(Peer peer, Signal signal) {
         switch (signal) {
             case VERACK -> {
-                peer.accepted = true;
-                open(peer);
+                peer.verackReceived = true;
+                completeIfReady(peer);
             }
             case WTXIDRELAY -> peer.wantsWitnessIds |= !peer.ready && peer.protocol() >= PROTOCOL;
-            case SENDADDRV2 -> peer.wantsAnyAddress |= !peer.ready;
+            case SENDADDRV2 -> peer.wantsAddrV2 |= !peer.ready;
             case SENDHEADERS -> peer.wantsHeaders = true;
-            case GETADDR -> context.addresses.onQuestion(peer);
-            case MEMPOOL -> {} // only for those who serve bloom filters
+            case GETADDR -> context.addressRelay.onGetAddr(peer);
+            case MEMPOOL -> {} // only for nodes that offer bloom filters
         }
     }
 
-    private void open(Peer peer) {
-        if (peer.version == null || !peer.accepted || peer.ready) return;
+    private void completeIfReady(Peer peer) {
+        if (peer.version == null || !peer.verackReceived || peer.ready) return;
         peer.ready = true;
         context.timers.cancel(new Timer.Handshake(peer));
         context.peers.onReady(peer);
-        if (!context.settings.listener) context.compact.onOpen(peer);
+        if (!context.settings.listenOnly) context.compact.onOpen(peer);
         if (peer.protocol() >= SENDHEADERS) context.send(peer, Signal.SENDHEADERS);
-        tellFee(peer);
-        context.addresses.onOpen(peer);
+        sendFeeFilter(peer);
+        context.addressRelay.onOpen(peer);
         context.sync.onOpen(peer);
         context.announcer.onOpen(peer);
     }
 
-    /** Asks for transactions that pay enough; for none while this node has not caught up. */
-    private void tellFee(Peer peer) {
-        if (context.settings.listener || peer.protocol() < FEEFILTER) return;
-        long satoshi = context.sync.isBehind() ? Transaction.MAX_MONEY : Transactions.LEAST_FEE_RATE;
-        if (satoshi == peer.toldFee) return;
-        peer.toldFee = satoshi;
+    /** Sends {@code feefilter}. During initial block download the filter is high enough to exclude everything. */
+    private void sendFeeFilter(Peer peer) {
+        if (context.settings.listenOnly || peer.protocol() < FEEFILTER) return;
+        long satoshi = context.sync.isInitialDownload() ? Transaction.MAX_MONEY : TransactionHandler.MIN_FEE_RATE;
+        if (satoshi == peer.sentFeeFilter) return;
+        peer.sentFeeFilter = satoshi;
         context.send(peer, new Message.FeeFilter(satoshi));
     }
 
-    void tellFees() {
-        context.peers.ready().forEach(this::tellFee);
+    void updateFeeFilters() {
+        context.peers.ready().forEach(this::sendFeeFilter);
     }
 
     void onTimeout(Peer peer) {
-        context.peers.close(peer, "it did not complete the handshake");
+        context.peers.close(peer, "handshake timed out");
     }
 
-    /** Names features for reports. */
+    /** Returns the names of a peer's negotiated features. */
     static List<String> features(Peer peer) {
         List<String> features = new java.util.ArrayList<>();
         if (peer.wantsWitnessIds) features.add("wtxidrelay");
-        if (peer.wantsAnyAddress) features.add("addrv2");
+        if (peer.wantsAddrV2) features.add("addrv2");
         if (peer.wantsHeaders) features.add("sendheaders");
-        if (peer.readsCompact) features.add("sendcmpct");
+        if (peer.supportsCompact) features.add("sendcmpct");
         if (peer.feeFilter > 0) features.add("feefilter " + peer.feeFilter);
         return features;
     }

@@ -3,7 +3,7 @@ package dev.grapevine.bitcoin;
 import dev.grapevine.bitcoin.Chain.Entry;
 import dev.grapevine.bitcoin.wire.Envelope;
 import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Item;
+import dev.grapevine.bitcoin.wire.InventoryVector;
 import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.bitcoin.wire.PeerAddress;
 import dev.grapevine.core.Address;
@@ -16,20 +16,20 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A link to another node, and all we know about that node. */
+/** The state of one peer connection. */
 final class Peer {
     static final long NETWORK = 1;
     static final long WITNESS = 8;
     static final long LIMITED = 1_024;
 
-    /** What only trusted or asked-for peers are spared: a link that the application wants, or that we chose. */
+    /** How the connection was established. */
     enum Origin {
-        /** It dialled us. */
+        /** The peer connected to us. */
         INBOUND,
-        /** The application named it. */
-        WANTED,
-        /** We found its address. */
-        FOUND
+        /** The application specified the address. */
+        MANUAL,
+        /** The address came from the address manager. */
+        AUTOMATIC
     }
 
     final long stream;
@@ -37,86 +37,86 @@ final class Peer {
     final Origin origin;
     Envelope envelope;
     final long openedNanos;
-    final long nonce; // in our version
+    final long nonce; // sent in our version message
     boolean closed;
 
-    // The handshake
+    // Handshake
     Message.@Nullable Version version;
-    boolean accepted; // it sent verack
+    boolean verackReceived;
     boolean ready;
     boolean wantsWitnessIds;
-    boolean wantsAnyAddress;
+    boolean wantsAddrV2;
     boolean wantsHeaders;
-    boolean readsCompact;
-    boolean pushesCompact; // because we asked for it
+    boolean supportsCompact;
+    boolean highBandwidth; // at our request
     long feeFilter;
-    long toldFee = -1; // the filter that we sent
+    long sentFeeFilter = -1;
 
-    // The link
+    // Connection
     long unsentBytes;
     long pingNonce;
-    long pingNanos = -1; // when the unanswered ping left; -1 if none is
-    double score;
-    long scoreNanos;
+    long pingNanos = -1; // when the outstanding ping was sent; -1 if there is none
+    double banScore;
+    long banScoreNanos;
 
     // Transactions
-    final Recent known;
-    final Set<Pool.Entry> queue = new LinkedHashSet<>(); // to be announced
-    final Set<Hash> offers = new LinkedHashSet<>(); // transactions that it announced and we lack
-    final List<Item> asking = new ArrayList<>(); // go out with the next request
-    long announcedUpTo; // the number of the pool's newest transaction at the last announcement
-    int requested; // transactions in flight
-    final Map<String, Long> refusedBy = new LinkedHashMap<>(); // hosts that refused what it delivered, and when
+    final RollingFilter knownInventory;
+    final Set<Mempool.Entry> announceQueue = new LinkedHashSet<>(); // to be announced
+    final Set<Hash> announced = new LinkedHashSet<>(); // announced by the peer and not yet received
+    final List<InventoryVector> toRequest = new ArrayList<>(); // for the next getdata
+    long announcedUpTo; // mempool sequence number at the last announcement
+    int transactionsInFlight; // transactions in flight
+    final Map<String, Long> rejectedBy = new LinkedHashMap<>(); // hosts that rejected its transactions, and when
 
     // Blocks
     @Nullable
-    Entry best; // the best one it is known to have
+    Entry best; // the best block it is known to have
 
     @Nullable
-    Entry sent; // the best one that we announced to it
+    Entry bestSent; // the best block we announced to it
 
-    final Map<Entry, Long> blocks = new LinkedHashMap<>(); // in flight, since when
-    long headersAskedNanos = -1; // -1 after the answer
-
-    @Nullable
-    Hash unknown; // the last one that it announced and whose header we lack
+    final Map<Entry, Long> blocksInFlight = new LinkedHashMap<>(); // with request times
+    long getHeadersNanos = -1; // -1 once answered
 
     @Nullable
-    Hash continueAt; // the last of 500 hashes; when it asks for that block, it wants more
+    Hash lastUnknownBlock; // its last announced block whose header we lack
 
-    final ArrayDeque<Item> wants = new ArrayDeque<>();
-    CompactBlocks.@Nullable Partial partial;
+    @Nullable
+    Hash continueAt; // last of 500 hashes; a request for it triggers the next batch
+
+    final ArrayDeque<InventoryVector> getDataQueue = new ArrayDeque<>();
+    CompactBlocks.@Nullable PartialBlock partial;
 
     // Addresses
     double addressTokens = 1;
     long addressNanos;
-    final Recent knownAddresses;
-    boolean addressesAsked; // by us
-    boolean addressesGiven;
+    final RollingFilter knownAddresses;
+    boolean getAddrSent; // we sent getaddr
+    boolean getAddrAnswered;
     final Set<PeerAddress> addressQueue = new LinkedHashSet<>();
 
-    final PeerCounts counts = new PeerCounts();
+    final PeerStats stats = new PeerStats();
 
-    Peer(long stream, Address address, Origin origin, Context context) {
+    Peer(long stream, Address address, Origin origin, BitcoinContext context) {
         this.stream = stream;
         this.address = address;
         this.origin = origin;
         this.envelope = new Envelope(context.settings.network);
         this.openedNanos = context.now();
-        this.scoreNanos = openedNanos;
+        this.banScoreNanos = openedNanos;
         this.addressNanos = openedNanos;
         this.nonce = context.random.nextLong();
-        this.known = context.recent(25_000);
-        this.knownAddresses = context.recent(2_500);
+        this.knownInventory = context.newFilter(25_000);
+        this.knownAddresses = context.newFilter(2_500);
     }
 
-    /** Frees what only an open link needs, since transactions remember their source. */
-    void clear(Context context) {
+    /** Frees the per-connection buffers, since mempool entries keep a reference to their source. */
+    void clear(BitcoinContext context) {
         envelope = new Envelope(context.settings.network);
-        known.clear();
+        knownInventory.clear();
         knownAddresses.clear();
-        queue.clear();
-        wants.clear();
+        announceQueue.clear();
+        getDataQueue.clear();
         partial = null;
     }
 
@@ -124,22 +124,24 @@ final class Peer {
         return origin == Origin.INBOUND;
     }
 
-    /** The protocol that both speak; 0 before its version. */
+    /** Returns the negotiated protocol version; 0 before the peer's version message. */
     int protocol() {
         return version == null ? 0 : Math.min(version.version(), Handshake.PROTOCOL);
     }
 
-    boolean offers(long services) {
+    boolean hasService(long services) {
         return version != null && (version.services() & services) != 0;
     }
 
-    /** Whether it has a block, as far as we know. */
+    /** Returns whether the peer is known to have a block. */
     boolean has(Chain chain, Entry block) {
-        return isAncestor(chain, block, best) || isAncestor(chain, block, sent);
+        return isAncestor(chain, block, best) || isAncestor(chain, block, bestSent);
     }
 
-    private static boolean isAncestor(Chain chain, Entry block, @Nullable Entry of) {
-        return of != null && of.height >= block.height && chain.ancestor(of, block.height) == block;
+    private static boolean isAncestor(Chain chain, Entry block, @Nullable Entry descendant) {
+        return descendant != null
+                && descendant.height >= block.height
+                && chain.ancestor(descendant, block.height) == block;
     }
 
     @Override

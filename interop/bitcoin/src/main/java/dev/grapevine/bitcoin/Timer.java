@@ -2,38 +2,38 @@ package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.wire.Hash;
 
-/** What a node has to do later. */
+/** The timers of a node. */
 sealed interface Timer {
-    /** Open links that are missing. */
+    /** Opens missing connections. */
     record Dial() implements Timer {}
 
-    /** The peer must have completed the handshake. */
+    /** The handshake timeout. */
     record Handshake(Peer peer) implements Timer {}
 
-    /** See whether the peer still answers. */
+    /** Sends the next ping. */
     record Ping(Peer peer) implements Timer {}
 
-    /** Announce what waits for this peer. */
+    /** Trickles the queued announcements to an outbound peer. */
     record Announce(Peer peer) implements Timer {}
 
-    /** Announce what waits for all peers that dialled us, so that a spy with many links learns nothing more. */
+    /** Trickles to all inbound peers at once, so that a spy gains nothing from many connections. */
     record AnnounceInbound() implements Timer {}
 
-    /** Request a transaction from the next peer that has it. */
+    /** Requests a transaction from the next peer that announced it. */
     record Fetch(Hash transaction) implements Timer {}
 
-    /** Offer a transaction to everybody, since the first peer has not refused it. */
-    record Widen(Hash transaction) implements Timer {}
+    /** Releases a transaction to all peers, since the canary has not rejected it. */
+    record Release(Hash transaction) implements Timer {}
 
-    /** The peer must have delivered a block. */
-    record Deliver(Peer peer) implements Timer {}
+    /** Checks a peer's blocks in flight. */
+    record BlockDownload(Peer peer) implements Timer {}
 
-    /** The peer has announced blocks in a row, and must be asked for their headers. */
-    record AskHeaders(Peer peer) implements Timer {}
+    /** Sends a {@code getheaders} that was throttled. */
+    record RequestHeaders(Peer peer) implements Timer {}
 
-    /** Pass on addresses. */
+    /** Flushes the queued addresses. */
     record Addresses(Peer peer) implements Timer {}
 
-    /** Tell our own address, and forget what is old. */
-    record Daily() implements Timer {}
+    /** Expires old state every minute, and advertises the local address once a day. */
+    record Maintenance() implements Timer {}
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.bitcoin;
 
 import dev.grapevine.bitcoin.wire.Hash;
-import dev.grapevine.bitcoin.wire.Item;
+import dev.grapevine.bitcoin.wire.InventoryVector;
 import dev.grapevine.bitcoin.wire.Message;
 import dev.grapevine.bitcoin.wire.Transaction;
 import java.util.ArrayList;
@@ -13,136 +13,143 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests each transaction from one peer at a time, among those that announced it, and from the next after a minute. Peers
- * that dialled us wait two seconds for their turn, since an attacker can have many of them, and busy ones too.
+ * Requests each transaction from one announcing peer at a time, and moves on to the next after a minute. Inbound peers,
+ * of which an attacker can have many, and overloaded peers are delayed by two seconds.
  */
 final class TransactionRequests {
-    private static final int MAX_OFFERS = 5_000; // of one peer
-    private static final int BUSY = 100; // requests in flight
-    private static final long DELAY_NANOS = 2 * Context.SECOND;
-    private static final long TIMEOUT_NANOS = 60 * Context.SECOND;
+    private static final int MAX_ANNOUNCEMENTS = 5_000; // per peer
+    private static final int OVERLOADED_IN_FLIGHT = 100; // requests in flight
+    private static final long DELAY_NANOS = 2 * BitcoinContext.SECOND;
+    private static final long TIMEOUT_NANOS = 60 * BitcoinContext.SECOND;
     private static final int MAX_ITEMS = 1_000;
 
-    /** A transaction that we lack. */
-    private static final class Wanted {
+    /** A transaction that was announced but not received. */
+    private static final class Download {
         final int type;
-        final Map<Peer, Long> offers = new LinkedHashMap<>(); // since when each may be asked
+        final Map<Peer, Long> announcers = new LinkedHashMap<>(); // earliest request time per peer
 
         @Nullable
-        Peer asked;
+        Peer requestedFrom;
 
-        long askedNanos;
+        long requestedNanos;
 
-        Wanted(int type) {
+        Download(int type) {
             this.type = type;
         }
     }
 
-    private final Context context;
-    private final Map<Hash, Wanted> wanted = new LinkedHashMap<>();
-    private final Set<Peer> asking = new LinkedHashSet<>();
+    private final BitcoinContext context;
+    private final Map<Hash, Download> downloads = new LinkedHashMap<>();
+    private final Set<Peer> peersToFlush = new LinkedHashSet<>();
 
-    TransactionRequests(Context context) {
+    TransactionRequests(BitcoinContext context) {
         this.context = context;
     }
 
-    void add(Peer peer, Item item) {
-        if (peer.offers.size() >= MAX_OFFERS) return;
-        long at = context.now();
-        if (peer.isInbound()) at += DELAY_NANOS;
-        if (item.type() == Item.TX && context.peers.ready().anyMatch(each -> each.wantsWitnessIds)) at += DELAY_NANOS;
-        if (peer.requested >= BUSY) at += DELAY_NANOS;
-        add(peer, item.type() == Item.TX ? new Item(Item.TX | Item.WITNESS, item.hash()) : item, at);
+    void add(Peer peer, InventoryVector item) {
+        if (peer.announced.size() >= MAX_ANNOUNCEMENTS) return;
+        long eligibleAt = context.now();
+        if (peer.isInbound()) eligibleAt += DELAY_NANOS;
+        if (item.type() == InventoryVector.TX && context.peers.ready().anyMatch(other -> other.wantsWitnessIds))
+            eligibleAt += DELAY_NANOS;
+        if (peer.transactionsInFlight >= OVERLOADED_IN_FLIGHT) eligibleAt += DELAY_NANOS;
+        add(
+                peer,
+                item.type() == InventoryVector.TX
+                        ? new InventoryVector(InventoryVector.TX | InventoryVector.WITNESS, item.hash())
+                        : item,
+                eligibleAt);
     }
 
-    /** Requests what a transaction spends from the peer that delivered it, at once. */
-    void addParent(Peer peer, Item item) {
-        if (peer.offers.size() < MAX_OFFERS) add(peer, item, context.now());
+    /** Requests an orphan's parent immediately from the peer that delivered the orphan. */
+    void addParent(Peer peer, InventoryVector item) {
+        if (peer.announced.size() < MAX_ANNOUNCEMENTS) add(peer, item, context.now());
     }
 
-    private void add(Peer peer, Item item, long atNanos) {
-        Wanted want = wanted.computeIfAbsent(item.hash(), none -> new Wanted(item.type()));
-        if (want.offers.putIfAbsent(peer, atNanos) != null) return;
-        peer.offers.add(item.hash());
-        if (want.asked == null) ask(item.hash());
+    private void add(Peer peer, InventoryVector item, long atNanos) {
+        Download download = downloads.computeIfAbsent(item.hash(), key -> new Download(item.type()));
+        if (download.announcers.putIfAbsent(peer, atNanos) != null) return;
+        peer.announced.add(item.hash());
+        if (download.requestedFrom == null) request(item.hash());
     }
 
-    /** Asks the next peer that may be asked, or waits for its turn. */
-    void ask(Hash hash) {
-        Wanted want = wanted.get(hash);
-        if (want == null) return;
-        if (want.asked != null) {
-            if (context.now() - want.askedNanos < TIMEOUT_NANOS) return;
-            want.asked.counts.unanswered++;
-            context.publish(new BitcoinEvent.Unanswered(want.asked.address, hash));
-            release(hash, want, want.asked);
+    /** Requests the transaction from the next eligible peer, or waits until one is eligible. */
+    void request(Hash hash) {
+        Download download = downloads.get(hash);
+        if (download == null) return;
+        if (download.requestedFrom != null) {
+            if (context.now() - download.requestedNanos < TIMEOUT_NANOS) return;
+            download.requestedFrom.stats.timeouts++;
+            context.publish(new BitcoinEvent.RequestTimedOut(download.requestedFrom.address, hash));
+            release(hash, download, download.requestedFrom);
         }
         List<Peer> ready = new ArrayList<>();
         long next = Long.MAX_VALUE;
-        for (Map.Entry<Peer, Long> each : want.offers.entrySet())
-            if (each.getValue() <= context.now()) ready.add(each.getKey());
-            else next = Math.min(next, each.getValue());
-        if (want.offers.isEmpty()) {
-            wanted.remove(hash);
+        for (Map.Entry<Peer, Long> candidate : download.announcers.entrySet())
+            if (candidate.getValue() <= context.now()) ready.add(candidate.getKey());
+            else next = Math.min(next, candidate.getValue());
+        if (download.announcers.isEmpty()) {
+            downloads.remove(hash);
         } else if (ready.isEmpty()) {
             context.timers.set(new Timer.Fetch(hash), next);
         } else {
-            List<Peer> chosen = ready.stream().filter(each -> !each.isInbound()).toList();
-            Peer peer = chosen.isEmpty()
+            List<Peer> outbound =
+                    ready.stream().filter(candidate -> !candidate.isInbound()).toList();
+            Peer peer = outbound.isEmpty()
                     ? ready.get(context.random.nextInt(ready.size()))
-                    : chosen.get(context.random.nextInt(chosen.size()));
-            want.asked = peer;
-            want.askedNanos = context.now();
-            peer.requested++;
-            peer.asking.add(new Item(want.type, hash));
-            asking.add(peer);
-            context.spreads.requested(hash, peer);
+                    : outbound.get(context.random.nextInt(outbound.size()));
+            download.requestedFrom = peer;
+            download.requestedNanos = context.now();
+            peer.transactionsInFlight++;
+            peer.toRequest.add(new InventoryVector(download.type, hash));
+            peersToFlush.add(peer);
+            context.propagation.onRequested(hash, peer);
             context.timers.set(new Timer.Fetch(hash), context.now() + TIMEOUT_NANOS);
         }
     }
 
-    /** Sends what was decided during this input, in few messages. */
+    /** Sends the requests queued during this input, in batches. */
     void flush() {
-        for (Peer peer : asking)
-            for (; !peer.asking.isEmpty(); ) {
-                List<Item> some = peer.asking.subList(0, Math.min(MAX_ITEMS, peer.asking.size()));
-                context.send(peer, new Message.GetData(List.copyOf(some)));
-                some.clear();
+        for (Peer peer : peersToFlush)
+            for (; !peer.toRequest.isEmpty(); ) {
+                List<InventoryVector> batch = peer.toRequest.subList(0, Math.min(MAX_ITEMS, peer.toRequest.size()));
+                context.send(peer, new Message.GetData(List.copyOf(batch)));
+                batch.clear();
             }
-        asking.clear();
+        peersToFlush.clear();
     }
 
-    private void release(Hash hash, Wanted want, Peer peer) {
-        want.offers.remove(peer);
-        peer.offers.remove(hash);
-        if (want.asked != peer) return;
-        want.asked = null;
-        peer.requested--;
+    private void release(Hash hash, Download download, Peer peer) {
+        download.announcers.remove(peer);
+        peer.announced.remove(hash);
+        if (download.requestedFrom != peer) return;
+        download.requestedFrom = null;
+        peer.transactionsInFlight--;
     }
 
     void onDelivered(Peer peer, Transaction transaction) {
-        context.spreads.delivered(transaction, peer);
+        context.propagation.onDelivered(transaction, peer);
         forget(transaction.id());
         forget(transaction.witnessId());
     }
 
     void onNotFound(Peer peer, Hash hash) {
-        Wanted want = wanted.get(hash);
-        if (want == null) return;
-        release(hash, want, peer);
-        ask(hash);
+        Download download = downloads.get(hash);
+        if (download == null) return;
+        release(hash, download, peer);
+        request(hash);
     }
 
     void forget(Hash hash) {
-        Wanted want = wanted.remove(hash);
-        if (want == null) return;
-        for (Peer each : want.offers.keySet()) each.offers.remove(hash);
-        if (want.asked != null) want.asked.requested--;
+        Download download = downloads.remove(hash);
+        if (download == null) return;
+        for (Peer announcer : download.announcers.keySet()) announcer.announced.remove(hash);
+        if (download.requestedFrom != null) download.requestedFrom.transactionsInFlight--;
         context.timers.cancel(new Timer.Fetch(hash));
     }
 
-    void onGone(Peer peer) {
-        asking.remove(peer);
-        for (Hash each : List.copyOf(peer.offers)) onNotFound(peer, each);
+    void onDisconnect(Peer peer) {
+        peersToFlush.remove(peer);
+        for (Hash hash : List.copyOf(peer.announced)) onNotFound(peer, hash);
     }
 }

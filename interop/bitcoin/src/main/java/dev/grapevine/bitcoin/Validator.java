@@ -5,19 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges what this library does not: scripts and signatures. It must be quick and depend on its arguments alone. Without
- * one, the node offers each transaction of a peer to a single other peer first, and waits for that one's reaction.
+ * Validates scripts and signatures, which this library does not. It must be fast and depend only on its arguments.
+ * Without a validator, each transaction from a peer is first offered to a single canary peer.
  */
 @FunctionalInterface
 public interface Validator {
-    /** Believes everything, for networks whose peers are trusted. */
+    /** Accepts everything; for networks of trusted peers. */
     Validator TRUSTING = (transaction, spent) -> null;
 
     /**
-     * What is wrong with a transaction, or null if nothing is. The peer that sent a wrong one is banned.
+     * Returns why a transaction is invalid, or null if it is valid. The sender of an invalid one is banned.
      *
-     * @param spent the outputs that the inputs spend, in their order; null for those that are older than the blocks held
+     * @param spent the outputs spent by its inputs, in order; null for those that predate the stored blocks
      */
     @Nullable
-    String fault(Transaction transaction, List<Transaction.@Nullable Output> spent);
+    String validate(Transaction transaction, List<Transaction.@Nullable Output> spent);
 }

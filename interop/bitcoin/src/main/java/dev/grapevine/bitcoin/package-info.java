@@ -1,4 +1,4 @@
-/** Bitcoin in its own words. */
+/** Bitcoin's peer-to-peer relay protocol as a deterministic state machine. */
 @NullMarked
 package dev.grapevine.bitcoin;
 

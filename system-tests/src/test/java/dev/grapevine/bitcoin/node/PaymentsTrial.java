@@ -36,8 +36,8 @@ public final class PaymentsTrial {
                 RealPeer miner = RealPeer.bcoin(node.address().port())) {
             node.onEvent(event -> {
                 if (event instanceof BitcoinEvent.Misbehaved
-                        || event instanceof BitcoinEvent.Unanswered
-                        || event instanceof BitcoinEvent.Refused
+                        || event instanceof BitcoinEvent.RequestTimedOut
+                        || event instanceof BitcoinEvent.Rejected
                         || event instanceof BitcoinEvent.PeerDisconnected) troubles.add(event);
             });
             String to = payer.wallet("getnewaddress", "");

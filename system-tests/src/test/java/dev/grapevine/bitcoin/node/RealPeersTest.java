@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinStatus;
-import dev.grapevine.bitcoin.Spread;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
@@ -87,11 +87,11 @@ class RealPeersTest {
 
             String purse = bitcoinj.say("address");
             String gift = bcoin.wallet("sendtoaddress", purse, 2);
-            await("a payment from bcoin in our node", () -> status(node).waiting() == 1);
+            await("a payment from bcoin in our node", () -> status(node).mempoolSize() == 1);
             await("and in bitcoinj", () -> bitcoinj.say("pending").equals("1"));
             bcoin.call("generatetoaddress", 1, miner);
             await("its block in bitcoinj", () -> bitcoinj.say("balance").equals("200000000"));
-            assertThat(status(node).waiting()).isZero();
+            assertThat(status(node).mempoolSize()).isZero();
 
             String payment = bitcoinj.say("pay " + miner + " 50000000");
             await(
@@ -100,12 +100,16 @@ class RealPeersTest {
             bcoin.call("generatetoaddress", 1, miner);
             await("its block in bitcoinj", () -> bitcoinj.say("pending").equals("0"));
 
-            Spread spread = node.trace(Hash.of(payment)).join();
-            assertThat(spread.heard()).hasSize(1).allMatch(each -> each.form() == Spread.Form.UNASKED);
-            assertThat(spread.passed()).extracting(Spread.Heard::peer).containsExactly(Address.loopback(bcoin.port));
+            Propagation spread = node.trace(Hash.of(payment)).join();
+            assertThat(spread.announcements()).hasSize(1).allMatch(each -> each.form() == Propagation.Form.UNSOLICITED);
+            assertThat(spread.relayedTo())
+                    .extracting(Propagation.Observation::peer)
+                    .containsExactly(Address.loopback(bcoin.port));
             // By now bcoin pushes its blocks without the transactions that we have.
-            Spread block = node.trace(status(node).tip()).join();
-            assertThat(block.heard()).extracting(Spread.Heard::form).containsExactly(Spread.Form.COMPACT_BLOCK);
+            Propagation block = node.trace(status(node).tip()).join();
+            assertThat(block.announcements())
+                    .extracting(Propagation.Observation::form)
+                    .containsExactly(Propagation.Form.COMPACT_BLOCK);
             assertThat(node.trace(Hash.of(gift)).join().delivered().peer()).isEqualTo(Address.loopback(bcoin.port));
             assertThat(offences).isEmpty();
         }

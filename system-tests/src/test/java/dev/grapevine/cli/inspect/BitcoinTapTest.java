@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.bitcoin.BitcoinCommand;
-import dev.grapevine.bitcoin.Spread;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.node.BitcoinNode;
 import dev.grapevine.bitcoin.wire.Block;
 import dev.grapevine.bitcoin.wire.Header;
@@ -57,8 +57,9 @@ class BitcoinTapTest {
             });
             ClusterEvent first = view.events().getFirst();
             long later = Instant.parse(first.time()).toEpochMilli() + 1;
-            List<Spread.Heard> heard = List.of(new Spread.Heard(node.address(), Spread.Form.INV, 0));
-            Spread again = new Spread(block.header().hash(), true, 0, later, heard, 0, null, List.of(), "");
+            List<Propagation.Observation> heard =
+                    List.of(new Propagation.Observation(node.address(), Propagation.Form.INV, 0));
+            Propagation again = new Propagation(block.header().hash(), true, 0, later, heard, 0, null, List.of(), "");
             assertThat(tap.happened(again, 1).time())
                     .as("after the node has read its clock again")
                     .isEqualTo(first.time());

@@ -5,7 +5,7 @@ import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinMachine;
 import dev.grapevine.bitcoin.BitcoinSettings;
 import dev.grapevine.bitcoin.BitcoinStatus;
-import dev.grapevine.bitcoin.Spread;
+import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
@@ -25,24 +25,22 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * A relaying node of a Bitcoin network.
- *
+ * A Bitcoin relay node.
  * <pre>{@code
  * try (BitcoinNode node = BitcoinNode.start(Network.REGTEST, Address.loopback(0),
  *         settings -> settings.peers(List.of(Address.loopback(18444))))) {
  *     node.onEvent(event -> System.out.println(event));
- *     node.newest(10).join().forEach(spread -> System.out.println(spread.id() + " came from " + spread.delivered()));
+ *     node.newest(10).join().forEach(item -> System.out.println(item.id() + " came from " + item.delivered()));
  * }
  * }</pre>
  *
  * <p>Thread-safe. Listeners are called in order, one event at a time, on a virtual thread; they may block and may call
- * back. If the node refuses a command, the future fails with {@link dev.grapevine.core.RejectedException}, whose message
- * says why.
+ * the node. A rejected command fails its future with {@link dev.grapevine.core.RejectedException}.
  */
 public final class BitcoinNode implements AutoCloseable {
-    private static final Duration IDLE = Duration.ofMinutes(20); // the machine itself pings, and ends silent links
-    private static final int MOST_LINKS = 4_096; // the machine has lower limits of its own
-    private static final int BUFFERED_BYTES = 12 << 20; // more than two of the largest messages
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(20); // the machine has its own ping timeout
+    private static final int MAX_CONNECTIONS = 4_096; // the machine enforces lower limits
+    private static final int BUFFERED_BYTES = 12 << 20; // more than two maximum-size messages
 
     private final EventLoop loop;
     private final SocketDriver host;
@@ -52,8 +50,8 @@ public final class BitcoinNode implements AutoCloseable {
         this.loop = loop;
         DriverSettings limits = DriverSettings.named(
                         "bitcoin-" + sockets.address().port())
-                .maxStreams(MOST_LINKS, MOST_LINKS)
-                .streamIdle(IDLE)
+                .maxStreams(MAX_CONNECTIONS, MAX_CONNECTIONS)
+                .streamIdle(IDLE_TIMEOUT)
                 .maxBufferedBytes(BUFFERED_BYTES);
         this.host = loop.start(new BitcoinMachine(settings, new SecureRandom()), sockets, limits, this::onEvent);
     }
@@ -61,60 +59,61 @@ public final class BitcoinNode implements AutoCloseable {
     /**
      * Starts a node.
      *
-     * @param bind where it listens, and what it tells others; port 0 picks a free one
-     * @param more changes any other setting
-     * @throws IOException if the port is taken
+     * @param bind the address to listen on and advertise; port 0 picks a free port
+     * @param customizer customizes the remaining settings
+     * @throws IOException if the port is in use
      */
-    public static BitcoinNode start(Network network, Address bind, UnaryOperator<BitcoinSettings> more)
+    public static BitcoinNode start(Network network, Address bind, UnaryOperator<BitcoinSettings> customizer)
             throws IOException {
         Sockets sockets = Sockets.bind(bind);
         try {
             EventLoop loop = EventLoop.start("bitcoin");
             try {
-                return new BitcoinNode(loop, sockets, more.apply(BitcoinSettings.of(network, sockets.address())));
-            } catch (RuntimeException unfit) {
+                return new BitcoinNode(loop, sockets, customizer.apply(BitcoinSettings.of(network, sockets.address())));
+            } catch (RuntimeException e) {
                 loop.close();
-                throw unfit;
+                throw e;
             }
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             sockets.close();
-            throw failed;
+            throw e;
         }
     }
 
-    /** Where it listens. */
+    /** Returns the listen address. */
     public Address address() {
         return host.address();
     }
 
-    /** Adds a listener for everything that happens from now on. */
+    /** Adds a listener for all future events. */
     public void onEvent(Consumer<? super BitcoinEvent> listener) {
         listeners.add(listener);
     }
 
     private void onEvent(Event event) {
-        if (event instanceof BitcoinEvent happened)
-            for (Consumer<? super BitcoinEvent> each : listeners) each.accept(happened);
+        if (event instanceof BitcoinEvent published)
+            for (Consumer<? super BitcoinEvent> listener : listeners) listener.accept(published);
     }
 
-    /** Its chain, its pool and its peers. */
+    /** Returns the state of the chain, the mempool and the peers. */
     public CompletableFuture<BitcoinStatus> status() {
         return host.command(new BitcoinCommand.Status(), BitcoinStatus.class::cast);
     }
 
-    /** How the newest transactions and blocks came here and went on, the newest first. */
-    public CompletableFuture<List<Spread>> newest(int most) {
+    /** Returns the propagation of the most recent transactions and blocks, newest first. */
+    public CompletableFuture<List<Propagation>> newest(int limit) {
         return host.command(
-                new BitcoinCommand.Newest(most),
-                answer -> ((List<?>) answer).stream().map(Spread.class::cast).toList());
+                new BitcoinCommand.Newest(limit),
+                result ->
+                        ((List<?>) result).stream().map(Propagation.class::cast).toList());
     }
 
-    /** How one transaction or block came here and went on. */
-    public CompletableFuture<Spread> trace(Hash id) {
-        return host.command(new BitcoinCommand.Trace(id), Spread.class::cast);
+    /** Returns the propagation of one transaction or block. */
+    public CompletableFuture<Propagation> trace(Hash id) {
+        return host.command(new BitcoinCommand.Trace(id), Propagation.class::cast);
     }
 
-    /** Connects with a node, and stays connected. */
+    /** Connects to a peer and keeps reconnecting. */
     public CompletableFuture<Void> connect(Address address) {
         return host.command(new BitcoinCommand.Connect(address)).thenRun(() -> {});
     }
@@ -124,12 +123,12 @@ public final class BitcoinNode implements AutoCloseable {
         return host.command(new BitcoinCommand.Send(transaction)).thenRun(() -> {});
     }
 
-    /** Runs any other command; {@link BitcoinCommand} names the type of each answer. */
+    /** Runs any command; {@link BitcoinCommand} documents the result types. */
     public CompletableFuture<Object> command(BitcoinCommand command) {
         return host.command(command);
     }
 
-    /** Stops at once and frees the port. */
+    /** Stops immediately and releases the port. */
     @Override
     public void close() {
         host.close();

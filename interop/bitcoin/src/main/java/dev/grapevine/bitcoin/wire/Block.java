@@ -7,24 +7,24 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A header and its transactions, the first of which makes new money. */
+/** A header and its transactions, the first of which is the coinbase. */
 public record Block(Header header, List<Transaction> transactions) {
     private static final int MAX_WEIGHT = 4_000_000;
-    private static final int LEAST_TRANSACTION_BYTES = 60;
+    private static final int MIN_TRANSACTION_BYTES = 60;
     private static final byte[] COMMITMENT = {0x6A, 0x24, (byte) 0xAA, 0x21, (byte) 0xA9, (byte) 0xED};
 
     /**
-     * What is wrong with a block.
+     * Why a block is invalid.
      *
-     * @param certain whether every block with this header is wrong. Otherwise somebody may have changed the
-     *     transactions on the way, and another peer has the true ones
+     * @param permanent whether every block with this header is invalid. If not, the block may have been mutated in
+     *     transit, and another peer may have the original
      */
-    public record Fault(String reason, boolean certain) {}
+    public record ValidationError(String reason, boolean permanent) {}
 
     /**
-     * Reads a block from its bytes.
+     * Decodes a block.
      *
-     * @throws MalformedMessageException if they are none
+     * @throws MalformedMessageException if the bytes are not a valid block
      */
     public static Block of(byte[] bytes) {
         return read(new Reader(bytes, bytes.length));
@@ -32,69 +32,72 @@ public record Block(Header header, List<Transaction> transactions) {
 
     static Block read(Reader in) {
         return new Block(
-                Header.read(in),
-                in.list(MAX_WEIGHT / LEAST_TRANSACTION_BYTES, LEAST_TRANSACTION_BYTES, Transaction::read));
+                Header.read(in), in.list(MAX_WEIGHT / MIN_TRANSACTION_BYTES, MIN_TRANSACTION_BYTES, Transaction::read));
     }
 
-    /** The encoded block, with or without witnesses. */
+    /** Encodes the block, with or without witnesses. */
     public byte[] bytes(boolean witnesses) {
         return new Writer()
                 .bytes(header.bytes())
-                .list(transactions, (out, each) -> each.write(out, witnesses))
+                .list(transactions, (out, transaction) -> transaction.write(out, witnesses))
                 .toBytes();
     }
 
-    /** What is wrong with the transactions, apart from scripts and money; null if nothing is. */
-    public @Nullable Fault fault() {
+    /** Runs the context-free checks, excluding scripts and amounts. Returns null if they pass. */
+    public @Nullable ValidationError validate() {
         if (transactions.isEmpty() || !transactions.getFirst().isCoinbase())
-            return new Fault("it does not begin with a coinbase", false);
+            return new ValidationError("it does not begin with a coinbase", false);
         List<Hash> ids = new ArrayList<>(transactions.size());
-        for (Transaction each : transactions) ids.add(each.id());
+        for (Transaction transaction : transactions) ids.add(transaction.id());
         Hash root = root(ids);
-        if (root == null) return new Fault("some transactions are repeated", false);
-        if (!root.equals(header.root())) return new Fault("its merkle root is not that of its transactions", false);
-        Fault witnesses = witnessFault();
+        if (root == null) return new ValidationError("some transactions are repeated", false);
+        if (!root.equals(header.merkleRoot()))
+            return new ValidationError("its merkle root is not that of its transactions", false);
+        ValidationError witnesses = validateWitnesses();
         if (witnesses != null) return witnesses;
-        // Two hashes can be mistaken for a transaction of 64 bytes, but never for the coinbase that was found above.
+        // An inner merkle node can be mistaken for a 64-byte transaction, but never for the coinbase found above.
         long weight = 4L * Header.SIZE_BYTES;
         Set<Hash> seen = new HashSet<>();
         for (int i = 0; i < transactions.size(); i++) {
-            Transaction each = transactions.get(i);
-            weight += each.weight();
-            String reason = each.fault();
-            if (i > 0 && each.isCoinbase()) reason = "a second coinbase";
-            if (!seen.add(each.id())) reason = "it comes twice";
-            if (reason != null) return new Fault(each + ": " + reason, true);
+            Transaction transaction = transactions.get(i);
+            weight += transaction.weight();
+            String reason = transaction.validate();
+            if (i > 0 && transaction.isCoinbase()) reason = "a second coinbase";
+            if (!seen.add(transaction.id())) reason = "duplicate transaction";
+            if (reason != null) return new ValidationError(transaction + ": " + reason, true);
         }
-        return weight > MAX_WEIGHT ? new Fault("its weight is " + weight, true) : null;
-    }
-
-    /** BIP 141: the last fitting output of the coinbase has the hash of the witnesses' root and a reserved value. */
-    private @Nullable Fault witnessFault() {
-        Transaction coinbase = transactions.getFirst();
-        byte[] script = null;
-        for (Transaction.Output each : coinbase.outputs())
-            if (each.script().length >= 38 && Arrays.equals(each.script(), 0, 6, COMMITMENT, 0, 6))
-                script = each.script();
-        if (script == null) {
-            boolean some = transactions.stream().anyMatch(each -> !each.id().equals(each.witnessId()));
-            return some ? new Fault("it has witnesses and no commitment to them", false) : null;
-        }
-        byte[] reserved = coinbase.reserved();
-        if (reserved == null) return new Fault("the value reserved for witnesses is missing", false);
-        List<Hash> ids = new ArrayList<>(transactions.size());
-        for (Transaction each : transactions) ids.add(ids.isEmpty() ? Hash.ZERO : each.witnessId());
-        Hash root = root(ids);
-        if (root == null) return new Fault("some witnesses are repeated", false);
-        Hash committed = Hash.of(new Writer().hash(root).bytes(reserved).toBytes());
-        return committed.equals(Hash.read(script, 6))
-                ? null
-                : new Fault("its witnesses are not those it commits to", false);
+        return weight > MAX_WEIGHT ? new ValidationError("its weight is " + weight, true) : null;
     }
 
     /**
-     * The merkle root; null if two neighbours are equal. Since the last item of an odd level is counted twice, a list
-     * with its last items repeated has the same root (CVE-2012-2459).
+     * Checks the BIP 141 commitment: the last matching coinbase output hashes the witness root and the reserved value.
+     */
+    private @Nullable ValidationError validateWitnesses() {
+        Transaction coinbase = transactions.getFirst();
+        byte[] script = null;
+        for (Transaction.Output output : coinbase.outputs())
+            if (output.script().length >= 38 && Arrays.equals(output.script(), 0, 6, COMMITMENT, 0, 6))
+                script = output.script();
+        if (script == null) {
+            boolean hasWitnesses = transactions.stream()
+                    .anyMatch(transaction -> !transaction.id().equals(transaction.witnessId()));
+            return hasWitnesses ? new ValidationError("it has witnesses and no commitment to them", false) : null;
+        }
+        byte[] reserved = coinbase.witnessReservedValue();
+        if (reserved == null) return new ValidationError("the value reserved for witnesses is missing", false);
+        List<Hash> ids = new ArrayList<>(transactions.size());
+        for (Transaction transaction : transactions) ids.add(ids.isEmpty() ? Hash.ZERO : transaction.witnessId());
+        Hash root = root(ids);
+        if (root == null) return new ValidationError("some witnesses are repeated", false);
+        Hash committed = Hash.of(new Writer().hash(root).bytes(reserved).toBytes());
+        return committed.equals(Hash.read(script, 6))
+                ? null
+                : new ValidationError("its witnesses are not those it commits to", false);
+    }
+
+    /**
+     * Returns the merkle root, or null if two siblings are equal. The last item of an odd level is duplicated, so a
+     * list with repeated trailing items would have the same root (CVE-2012-2459).
      */
     static @Nullable Hash root(List<Hash> leaves) {
         Hash[] level = leaves.toArray(Hash[]::new);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The contents of messages as bytes. The envelope around them is {@link Envelope}'s. */
+/** Encodes and decodes message payloads. {@link Envelope} adds the message header. */
 final class Codec {
     static final int MAX_ITEMS = 50_000;
     private static final int MAX_HEADERS = 2_000;
@@ -16,7 +16,7 @@ final class Codec {
     private static final int MAX_LOCATOR = 101;
     private static final int MAX_BLOCK_TRANSACTIONS = 65_535;
     private static final int MAX_AGENT_BYTES = 256;
-    private static final int PROTOCOL = 70_016; // in questions for blocks, where nobody reads it
+    private static final int PROTOCOL = 70_016; // sent in getheaders and getblocks, where it is ignored
 
     private Codec() {}
 
@@ -26,10 +26,10 @@ final class Codec {
             case Signal signal -> signal.name().toLowerCase(Locale.ROOT);
             case Message.Ping ping -> "ping";
             case Message.Pong pong -> "pong";
-            case Message.Addresses addresses -> addresses.any() ? "addrv2" : "addr";
+            case Message.Addresses addresses -> addresses.v2() ? "addrv2" : "addr";
             case Message.Inv inv -> "inv";
             case Message.GetData data -> "getdata";
-            case Message.NotFound none -> "notfound";
+            case Message.NotFound notFound -> "notfound";
             case Message.GetHeaders headers -> "getheaders";
             case Message.GetBlocks blocks -> "getblocks";
             case Message.Headers headers -> "headers";
@@ -38,14 +38,14 @@ final class Codec {
             case Message.FeeFilter filter -> "feefilter";
             case Message.SendCompact compact -> "sendcmpct";
             case Message.CompactBlock compact -> "cmpctblock";
-            case Message.GetBlockTransactions question -> "getblocktxn";
-            case Message.BlockTransactions answer -> "blocktxn";
+            case Message.GetBlockTransactions request -> "getblocktxn";
+            case Message.BlockTransactions response -> "blocktxn";
             case Message.Reject reject -> "reject";
             case Message.Raw raw -> raw.command();
         };
     }
 
-    /** The longest content of a message; -1 if we do not read it. */
+    /** Returns the maximum payload size of a command, or -1 if it is unsupported. */
     static int maxBytes(String command) {
         return switch (command) {
             case "block", "cmpctblock", "blocktxn", "tx" -> Envelope.MAX_BYTES;
@@ -79,7 +79,7 @@ final class Codec {
             case "ping" -> in.remaining() == 0 ? new Message.Raw(command, new byte[0]) : new Message.Ping(in.i64());
             case "pong" -> new Message.Pong(in.i64());
             case "addr" -> new Message.Addresses(in.list(MAX_ADDRESSES, 30, PeerAddress::read), false);
-            case "addrv2" -> new Message.Addresses(in.list(MAX_ADDRESSES, 9, PeerAddress::readAny), true);
+            case "addrv2" -> new Message.Addresses(in.list(MAX_ADDRESSES, 9, PeerAddress::readV2), true);
             case "inv" -> new Message.Inv(items(in));
             case "getdata" -> new Message.GetData(items(in));
             case "notfound" -> new Message.NotFound(items(in));
@@ -103,8 +103,8 @@ final class Codec {
         switch (message) {
             case Message.Version version -> {
                 out.i32(version.version()).i64(version.services()).i64(version.time());
-                version.receiver().writeBare(out);
-                version.sender().writeBare(out);
+                version.receiver().writeWithoutTime(out);
+                version.sender().writeWithoutTime(out);
                 out.i64(version.nonce())
                         .text(version.agent())
                         .i32(version.height())
@@ -113,43 +113,47 @@ final class Codec {
             case Signal signal -> {}
             case Message.Ping(long nonce) -> out.i64(nonce);
             case Message.Pong(long nonce) -> out.i64(nonce);
-            case Message.Addresses(List<PeerAddress> addresses, boolean any) ->
-                out.list(addresses, any ? PeerAddress::writeAny : PeerAddress::write);
-            case Message.Inv(List<Item> items) -> out.list(items, Item::write);
-            case Message.GetData(List<Item> items) -> out.list(items, Item::write);
-            case Message.NotFound(List<Item> items) -> out.list(items, Item::write);
-            case Message.GetHeaders(List<Hash> known, Hash stop) ->
-                out.i32(PROTOCOL).list(known, Writer::hash).hash(stop);
-            case Message.GetBlocks(List<Hash> known, Hash stop) ->
-                out.i32(PROTOCOL).list(known, Writer::hash).hash(stop);
+            case Message.Addresses(List<PeerAddress> addresses, boolean v2) ->
+                out.list(addresses, v2 ? PeerAddress::writeV2 : PeerAddress::write);
+            case Message.Inv(List<InventoryVector> items) -> out.list(items, InventoryVector::write);
+            case Message.GetData(List<InventoryVector> items) -> out.list(items, InventoryVector::write);
+            case Message.NotFound(List<InventoryVector> items) -> out.list(items, InventoryVector::write);
+            case Message.GetHeaders(List<Hash> locator, Hash stop) ->
+                out.i32(PROTOCOL).list(locator, Writer::hash).hash(stop);
+            case Message.GetBlocks(List<Hash> locator, Hash stop) ->
+                out.i32(PROTOCOL).list(locator, Writer::hash).hash(stop);
             case Message.Headers(List<Header> headers) ->
-                out.list(headers, (to, each) -> to.bytes(each.bytes()).u8(0));
+                out.list(headers, (to, element) -> to.bytes(element.bytes()).u8(0));
             case Message.BlockData(Block block) -> out.bytes(block.bytes(true));
             case Message.TransactionData(Transaction transaction) -> transaction.write(out, true);
             case Message.FeeFilter(long satoshi) -> out.i64(satoshi);
-            case Message.SendCompact(boolean push, long version) ->
-                out.u8(push ? 1 : 0).i64(version);
-            case Message.CompactBlock(Header header, long nonce, List<Long> shortIds, List<Message.Given> given) -> {
-                out.bytes(header.bytes()).i64(nonce).list(shortIds, Writer::i48).compact(given.size());
+            case Message.SendCompact(boolean highBandwidth, long version) ->
+                out.u8(highBandwidth ? 1 : 0).i64(version);
+            case Message.CompactBlock(
+                    Header header,
+                    long nonce,
+                    List<Long> shortIds,
+                    List<Message.PrefilledTransaction> prefilled) -> {
+                out.bytes(header.bytes()).i64(nonce).list(shortIds, Writer::i48).compactSize(prefilled.size());
                 int next = 0;
-                for (Message.Given each : given) {
-                    out.compact(each.index() - next);
-                    each.transaction().write(out, true);
-                    next = each.index() + 1;
+                for (Message.PrefilledTransaction element : prefilled) {
+                    out.compactSize(element.index() - next);
+                    element.transaction().write(out, true);
+                    next = element.index() + 1;
                 }
             }
             case Message.GetBlockTransactions(Hash block, List<Integer> indexes) -> {
-                out.hash(block).compact(indexes.size());
+                out.hash(block).compactSize(indexes.size());
                 int next = 0;
-                for (int each : indexes) {
-                    out.compact(each - next);
-                    next = each + 1;
+                for (int element : indexes) {
+                    out.compactSize(element - next);
+                    next = element + 1;
                 }
             }
             case Message.BlockTransactions(Hash block, List<Transaction> transactions) ->
-                out.hash(block).list(transactions, (to, each) -> each.write(to, true));
-            case Message.Reject(String about, int code, String reason, Hash hash) -> {
-                out.text(about).u8(code).text(reason);
+                out.hash(block).list(transactions, (to, element) -> element.write(to, true));
+            case Message.Reject(String command, int code, String reason, Hash hash) -> {
+                out.text(command).u8(code).text(reason);
                 if (hash != null) out.hash(hash);
             }
             case Message.Raw(String command, byte[] payload) -> out.bytes(payload);
@@ -160,10 +164,10 @@ final class Codec {
         int version = in.i32();
         long services = in.i64();
         long time = in.i64();
-        PeerAddress receiver = PeerAddress.readBare(0, in);
-        if (version < 0 || time < 0) throw message("a negative version or time");
-        // Old peers end earlier.
-        PeerAddress sender = in.remaining() == 0 ? receiver : PeerAddress.readBare(0, in);
+        PeerAddress receiver = PeerAddress.readWithoutTime(0, in);
+        if (version < 0 || time < 0) throw message("negative version or time");
+        // Old peers omit the remaining fields.
+        PeerAddress sender = in.remaining() == 0 ? receiver : PeerAddress.readWithoutTime(0, in);
         long nonce = in.remaining() == 0 ? 0 : in.i64();
         String agent = in.remaining() == 0 ? "" : in.text(MAX_AGENT_BYTES);
         int height = in.remaining() == 0 ? 0 : Math.max(0, in.i32());
@@ -171,8 +175,8 @@ final class Codec {
         return new Message.Version(version, services, time, receiver, sender, nonce, agent, height, relay);
     }
 
-    private static List<Item> items(Reader in) {
-        return in.list(MAX_ITEMS, 36, Item::read);
+    private static List<InventoryVector> items(Reader in) {
+        return in.list(MAX_ITEMS, 36, InventoryVector::read);
     }
 
     private static List<Hash> locator(Reader in) {
@@ -182,7 +186,7 @@ final class Codec {
 
     private static Header header(Reader in) {
         Header header = Header.read(in);
-        in.compact();
+        in.compactSize();
         return header;
     }
 
@@ -190,17 +194,19 @@ final class Codec {
         Header header = Header.read(in);
         long nonce = in.i64();
         List<Long> ids = in.list(
-                MAX_BLOCK_TRANSACTIONS, 6, each -> each.u32() | (long) each.u8() << 32 | (long) each.u8() << 40);
+                MAX_BLOCK_TRANSACTIONS,
+                6,
+                reader -> reader.u32() | (long) reader.u8() << 32 | (long) reader.u8() << 40);
         int count = in.count(MAX_BLOCK_TRANSACTIONS - ids.size(), 61);
-        List<Message.Given> given = new ArrayList<>(count);
+        List<Message.PrefilledTransaction> prefilled = new ArrayList<>(count);
         int next = 0;
         for (int i = 0; i < count; i++) {
             int index = next + in.count(MAX_BLOCK_TRANSACTIONS - next, 0);
-            if (index >= ids.size() + count) throw message("transaction " + index + " is behind the end of the block");
-            given.add(new Message.Given(index, Transaction.read(in)));
+            if (index >= ids.size() + count) throw message("transaction " + index + " is beyond the end of the block");
+            prefilled.add(new Message.PrefilledTransaction(index, Transaction.read(in)));
             next = index + 1;
         }
-        return new Message.CompactBlock(header, nonce, ids, given);
+        return new Message.CompactBlock(header, nonce, ids, prefilled);
     }
 
     private static List<Integer> indexes(Reader in) {
@@ -216,10 +222,10 @@ final class Codec {
     }
 
     private static Message.Reject reject(Reader in) {
-        String about = in.text(12);
+        String command = in.text(12);
         int code = in.u8();
         String reason = in.text(111);
         @Nullable Hash hash = in.remaining() >= 32 ? in.hash() : null;
-        return new Message.Reject(about, code, reason, hash);
+        return new Message.Reject(command, code, reason, hash);
     }
 }

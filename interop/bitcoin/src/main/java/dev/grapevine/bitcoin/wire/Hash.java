@@ -7,24 +7,24 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * A 256-bit number that names a transaction or a block. Bytes travel with the lowest first. People write the number,
- * and so the bytes in the other order.
+ * A 256-bit transaction or block hash. It is little-endian on the wire and displayed big-endian.
  *
- * @param w0 the lowest 64 bits, the first eight bytes on the wire
+ * @param w0 the lowest 64 bits, which are the first eight bytes on the wire
  */
 public record Hash(long w0, long w1, long w2, long w3) implements Comparable<Hash> {
-    private static final MessageDigest SHA = provided(); // never used itself
+    private static final MessageDigest SHA = newSha256(); // prototype for cloning
 
-    /** Stands for "none". */
+    /** The all-zero hash, which means "none". */
     public static final Hash ZERO = new Hash(0, 0, 0, 0);
 
     /**
-     * Parses what people write.
+     * Parses the display form.
      *
-     * @throws IllegalArgumentException if {@code text} has not 64 hexadecimal digits
+     * @throws IllegalArgumentException unless {@code text} has 64 hexadecimal digits
      */
     public static Hash of(String text) {
-        if (text.length() != 64) throw new IllegalArgumentException("a hash has 64 digits, not " + text.length());
+        if (text.length() != 64)
+            throw new IllegalArgumentException("a hash must have 64 hexadecimal digits: " + text.length());
         long[] words = new long[4];
         for (int i = 0; i < 4; i++) words[i] = HexFormat.fromHexDigitsToLong(text, 48 - 16 * i, 64 - 16 * i);
         return new Hash(words[0], words[1], words[2], words[3]);
@@ -34,30 +34,30 @@ public record Hash(long w0, long w1, long w2, long w3) implements Comparable<Has
         return new Hash(word(bytes, from), word(bytes, from + 8), word(bytes, from + 16), word(bytes, from + 24));
     }
 
-    /** SHA-256 of SHA-256. */
-    static Hash twice(MessageDigest sha) {
+    /** Finishes a double SHA-256. */
+    static Hash doubleSha256(MessageDigest sha) {
         return read(sha.digest(sha.digest()), 0);
     }
 
     static Hash of(byte[] bytes) {
         MessageDigest sha = sha();
         sha.update(bytes);
-        return twice(sha);
+        return doubleSha256(sha);
     }
 
     static MessageDigest sha() {
         try {
-            return (MessageDigest) SHA.clone(); // much faster than asking the providers again
-        } catch (CloneNotSupportedException impossible) {
-            throw new IllegalStateException("every JDK can copy its SHA-256", impossible);
+            return (MessageDigest) SHA.clone(); // much faster than a provider lookup
+        } catch (CloneNotSupportedException e) {
+            throw new IllegalStateException("every JDK can copy its SHA-256", e);
         }
     }
 
-    private static MessageDigest provided() {
+    private static MessageDigest newSha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JDK has SHA-256", impossible);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
         }
     }
 
@@ -67,8 +67,8 @@ public record Hash(long w0, long w1, long w2, long w3) implements Comparable<Has
         return word;
     }
 
-    /** The number itself. */
-    public BigInteger number() {
+    /** Returns the hash as an unsigned integer. */
+    public BigInteger toBigInteger() {
         return new BigInteger(
                 1,
                 ByteBuffer.allocate(32)
@@ -92,7 +92,7 @@ public record Hash(long w0, long w1, long w2, long w3) implements Comparable<Has
         return Long.hashCode(w0 ^ w1 * 31);
     }
 
-    /** As people write it. */
+    /** Returns the display form. */
     @Override
     public String toString() {
         HexFormat hex = HexFormat.of();

@@ -1,6 +1,6 @@
 package dev.grapevine.bitcoin.wire;
 
-/** A peer's bytes break the format. It has no stack trace, since peers can cause any number of them. */
+/** Thrown when a peer's bytes are malformed. It has no stack trace, since peers can cause any number of them. */
 public final class MalformedMessageException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -11,17 +11,17 @@ public final class MalformedMessageException extends RuntimeException {
         this.fatal = fatal;
     }
 
-    /** One message is unusable; the next one can be read. */
+    /** Creates an error for one message; the next can still be read. */
     static MalformedMessageException message(String reason) {
         return new MalformedMessageException(reason, false);
     }
 
-    /** The stream is unusable, since nobody knows where the next message begins. */
+    /** Creates a fatal error: framing is lost. */
     static MalformedMessageException stream(String reason) {
         return new MalformedMessageException(reason, true);
     }
 
-    /** Whether the whole stream is unusable. */
+    /** Returns whether the connection must be closed. */
     public boolean isFatal() {
         return fatal;
     }

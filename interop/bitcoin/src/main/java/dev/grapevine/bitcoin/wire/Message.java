@@ -3,18 +3,18 @@ package dev.grapevine.bitcoin.wire;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What peers say to each other. Layouts are in the order of the components; lists begin with their length. */
+/** A peer-to-peer message. Fields are encoded in component order, and lists are length-prefixed. */
 public sealed interface Message {
     /**
-     * The first message of both sides.
+     * The first message from each side.
      *
-     * @param version the newest protocol the sender speaks; both use the lower one
-     * @param time seconds since 1970
-     * @param receiver as the sender sees it
-     * @param nonce by which a node notices that it has dialled itself; 0 for none
-     * @param agent the sender's program
-     * @param height of its best block
-     * @param relay whether it wants transactions
+     * @param version the sender's highest protocol version; the lower of the two is used
+     * @param time seconds since the epoch
+     * @param receiver the receiver's address as the sender sees it
+     * @param nonce detects connections to self; 0 for none
+     * @param agent the sender's user agent
+     * @param height the height of its best block
+     * @param relay whether it wants transaction announcements
      */
     record Version(
             int version,
@@ -28,56 +28,54 @@ public sealed interface Message {
             boolean relay)
             implements Message {}
 
-    /** Messages without a content. */
+    /** Messages without a payload. */
     enum Signal implements Message {
-        /** Accepts the peer's version. */
+        /** Acknowledges the peer's version. */
         VERACK,
-        /** Announce transactions to me by {@link Transaction#witnessId} (BIP 339). */
+        /** Requests transaction announcements by {@link Transaction#witnessId} (BIP 339). */
         WTXIDRELAY,
-        /** Send me addresses as {@code addrv2} (BIP 155). */
+        /** Requests addresses as {@code addrv2} (BIP 155). */
         SENDADDRV2,
-        /** Announce blocks to me by their headers (BIP 130). */
+        /** Requests block announcements as headers (BIP 130). */
         SENDHEADERS,
-        /** Which addresses do you know? */
+        /** Requests known addresses. */
         GETADDR,
-        /** Which transactions wait for a block? (BIP 35) */
+        /** Requests the contents of the mempool (BIP 35). */
         MEMPOOL
     }
 
-    /** Is anybody there? */
     record Ping(long nonce) implements Message {}
 
-    /** Yes. */
     record Pong(long nonce) implements Message {}
 
     /**
-     * Addresses of nodes, at most 1000.
+     * Up to 1000 node addresses.
      *
-     * @param any whether they are in the newer form, with networks beyond IP
+     * @param v2 whether this is {@code addrv2}, which supports non-IP networks
      */
-    record Addresses(List<PeerAddress> addresses, boolean any) implements Message {}
+    record Addresses(List<PeerAddress> addresses, boolean v2) implements Message {}
 
-    /** I have these. At most 50,000, as in the next two. */
-    record Inv(List<Item> items) implements Message {}
+    /** Announces up to 50,000 transactions or blocks. */
+    record Inv(List<InventoryVector> items) implements Message {}
 
-    /** Give me these. */
-    record GetData(List<Item> items) implements Message {}
+    /** Requests up to 50,000 transactions or blocks. */
+    record GetData(List<InventoryVector> items) implements Message {}
 
-    /** I do not have these, which you wanted. */
-    record NotFound(List<Item> items) implements Message {}
+    /** Lists requested items that the sender does not have. */
+    record NotFound(List<InventoryVector> items) implements Message {}
 
     /**
-     * Which headers follow the first of {@code known} that you have too? Up to 2000 come as {@link Headers}.
+     * Requests up to 2000 {@link Headers} after the first locator hash that the receiver knows.
      *
-     * @param known hashes of the sender's best chain, newest first, at most 101
-     * @param stop the last one wanted; {@link Hash#ZERO} for as many as possible
+     * @param locator hashes from the sender's best chain, newest first, at most 101
+     * @param stop the last hash wanted; {@link Hash#ZERO} for as many as possible
      */
-    record GetHeaders(List<Hash> known, Hash stop) implements Message {}
+    record GetHeaders(List<Hash> locator, Hash stop) implements Message {}
 
-    /** The same, but up to 500 come as {@link Inv}. */
-    record GetBlocks(List<Hash> known, Hash stop) implements Message {}
+    /** Like {@link GetHeaders}, but the response is an {@link Inv} of up to 500 blocks. */
+    record GetBlocks(List<Hash> locator, Hash stop) implements Message {}
 
-    /** Each header is followed by a zero. */
+    /** On the wire, each header is followed by a transaction count of zero. */
     record Headers(List<Header> headers) implements Message {}
 
     record BlockData(Block block) implements Message {}
@@ -85,44 +83,45 @@ public sealed interface Message {
     record TransactionData(Transaction transaction) implements Message {}
 
     /**
-     * Announce only transactions that pay this much to me.
+     * Requests announcements only for transactions with at least this fee rate (BIP 133).
      *
-     * @param satoshi for each 1000 virtual bytes (BIP 133)
+     * @param satoshi per 1000 virtual bytes
      */
     record FeeFilter(long satoshi) implements Message {}
 
     /**
-     * I read compact blocks.
+     * Signals support for compact blocks (BIP 152).
      *
-     * @param push whether to send each new block in that form without a question (BIP 152)
+     * @param highBandwidth whether new blocks should be sent in compact form without an announcement
      */
-    record SendCompact(boolean push, long version) implements Message {}
+    record SendCompact(boolean highBandwidth, long version) implements Message {}
 
     /**
      * A block whose transactions the receiver probably has.
      *
-     * @param shortIds the low 48 bits of a keyed hash for each transaction that is not in {@code given}
-     * @param given transactions that the sender thinks the receiver lacks
+     * @param shortIds a 48-bit keyed hash of each transaction that is not prefilled
+     * @param prefilled transactions that the sender expects the receiver to lack
      */
-    record CompactBlock(Header header, long nonce, List<Long> shortIds, List<Given> given) implements Message {}
+    record CompactBlock(Header header, long nonce, List<Long> shortIds, List<PrefilledTransaction> prefilled)
+            implements Message {}
 
-    /** A transaction and its place in the block. */
-    record Given(int index, Transaction transaction) {}
+    /** A transaction and its index in the block. */
+    record PrefilledTransaction(int index, Transaction transaction) {}
 
     /**
-     * Give me these transactions of a block.
+     * Requests transactions of a block.
      *
-     * @param indexes ascending
+     * @param indexes in ascending order
      */
     record GetBlockTransactions(Hash block, List<Integer> indexes) implements Message {}
 
-    /** The transactions in the order of the question. */
+    /** The response to {@link GetBlockTransactions}, in the requested order. */
     record BlockTransactions(Hash block, List<Transaction> transactions) implements Message {}
 
     /**
-     * An old form of complaint (BIP 61), which some programs still send.
+     * The deprecated reject message (BIP 61), which some implementations still send.
      *
-     * @param hash of what is refused
+     * @param hash the rejected transaction or block
      */
     record Reject(
             String message,
@@ -130,6 +129,6 @@ public sealed interface Message {
             String reason,
             @Nullable Hash hash) implements Message {}
 
-    /** A message that we send encoded, or that came and means nothing to us; its content is dropped then. */
+    /** An already encoded outgoing message, or an unsupported incoming one whose payload was discarded. */
     record Raw(String command, byte[] payload) implements Message {}
 }

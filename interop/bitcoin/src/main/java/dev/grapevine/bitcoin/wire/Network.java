@@ -1,12 +1,12 @@
 package dev.grapevine.bitcoin.wire;
 
-/** The separate networks that speak this protocol. */
+/** The Bitcoin networks. */
 public enum Network {
     MAIN(0xF9BE_B4D9, 8333, 1_231_006_505, 0x1D00_FFFF, 2_083_236_893),
     TESTNET3(0x0B11_0907, 18_333, 1_296_688_602, 0x1D00_FFFF, 414_098_458),
     TESTNET4(0x1C16_3F28, 48_333, 1_714_777_860, 0x1D00_FFFF, 393_743_547),
     SIGNET(0x0A03_CF40, 38_333, 1_598_918_400, 0x1E03_77AE, 52_613_770),
-    /** For tests: everybody can make blocks, and nothing has a value. */
+    /** A local test network with trivial proof of work. */
     REGTEST(0xFABF_B5DA, 18_444, 1_296_688_602, 0x207F_FFFF, 2);
 
     private final int magic;
@@ -23,17 +23,17 @@ public enum Network {
         this.genesis = Header.of(1, Hash.ZERO, root, time, bits, nonce);
     }
 
-    /** The first four bytes of each message. */
+    /** Returns the first four bytes of each message. */
     public int magic() {
         return magic;
     }
 
-    /** Where nodes usually listen. */
+    /** Returns the default port. */
     public int port() {
         return port;
     }
 
-    /** The first block. Its target is the easiest one that the network allows. */
+    /** Returns the genesis header, whose target is the network's proof-of-work limit. */
     public Header genesis() {
         return genesis;
     }

@@ -8,11 +8,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads the fields of one message. Every length is compared with what is left before anything is made. */
+/** Reads the fields of one message. Every length is checked against the remaining bytes before allocating. */
 final class Reader {
     private final byte[] bytes;
     private final int end;
-    private int at;
+    private int position;
 
     Reader(byte[] bytes, int end) {
         this.bytes = bytes;
@@ -20,41 +20,41 @@ final class Reader {
     }
 
     int position() {
-        return at;
+        return position;
     }
 
     int remaining() {
-        return end - at;
+        return end - position;
     }
 
-    /** Passes over {@code count} bytes and returns where they begin. */
+    /** Skips {@code count} bytes and returns their start offset. */
     int skip(long count) {
-        if (count < 0 || count > end - at) throw message("it ends too early");
-        int from = at;
-        at += (int) count;
+        if (count < 0 || count > end - position) throw message("truncated");
+        int from = position;
+        position += (int) count;
         return from;
     }
 
     byte[] bytes(long count) {
         int from = skip(count);
-        return Arrays.copyOfRange(bytes, from, at);
+        return Arrays.copyOfRange(bytes, from, position);
     }
 
-    /** What was read since {@code from}. */
+    /** Returns the bytes read since offset {@code from}. */
     byte[] since(int from) {
-        return Arrays.copyOfRange(bytes, from, at);
+        return Arrays.copyOfRange(bytes, from, position);
     }
 
-    /** The byte {@code ahead} of the position, or -1 behind the end. */
+    /** Returns the byte {@code ahead} of the position, or -1 past the end. */
     int peek(int ahead) {
-        return at + ahead < end ? bytes[at + ahead] & 0xFF : -1;
+        return position + ahead < end ? bytes[position + ahead] & 0xFF : -1;
     }
 
     int u8() {
         return bytes[skip(1)] & 0xFF;
     }
 
-    /** A port, the only number with the highest byte first. */
+    /** Reads a port, the only big-endian field. */
     int port() {
         return u8() << 8 | u8();
     }
@@ -79,34 +79,34 @@ final class Reader {
         return Hash.read(bytes, skip(32));
     }
 
-    /** A number of one to nine bytes, in its shortest form. */
-    long compact() {
+    /** Reads a CompactSize integer, which must be in its shortest form. */
+    long compactSize() {
         int first = u8();
         if (first < 0xFD) return first;
         long value = first == 0xFD ? u8() | u8() << 8 : first == 0xFE ? u32() : i64();
-        long least = first == 0xFD ? 0xFD : first == 0xFE ? 0x1_0000 : 0x1_0000_0000L;
-        if (Long.compareUnsigned(value, least) < 0) throw message("a number is longer than it needs to be");
+        long min = first == 0xFD ? 0xFD : first == 0xFE ? 0x1_0000 : 0x1_0000_0000L;
+        if (Long.compareUnsigned(value, min) < 0) throw message("non-canonical CompactSize");
         return value;
     }
 
-    /** How many items follow, each of at least {@code itemBytes}. */
-    int count(int most, int itemBytes) {
-        long count = compact();
-        if (count < 0 || count > most) throw message(Long.toUnsignedString(count) + " items, more than " + most);
-        if (count * itemBytes > remaining()) throw message("it ends too early for " + count + " items");
+    /** Reads an item count; each item takes at least {@code itemBytes}. */
+    int count(int max, int itemBytes) {
+        long count = compactSize();
+        if (count < 0 || count > max) throw message(Long.toUnsignedString(count) + " items, more than " + max);
+        if (count * itemBytes > remaining()) throw message("too short for " + count + " items");
         return (int) count;
     }
 
-    <T> List<T> list(int most, int itemBytes, Function<Reader, T> item) {
-        int count = count(most, itemBytes);
+    <T> List<T> list(int max, int itemBytes, Function<Reader, T> item) {
+        int count = count(max, itemBytes);
         List<T> items = new ArrayList<>(count);
         for (int i = 0; i < count; i++) items.add(item.apply(this));
         return items;
     }
 
-    /** A text whose control characters are replaced, since it will be shown to people. */
-    String text(int mostBytes) {
-        byte[] text = bytes(count(mostBytes, 1));
+    /** Reads a string and replaces its control characters, since it will be displayed. */
+    String text(int maxBytes) {
+        byte[] text = bytes(count(maxBytes, 1));
         return new String(text, StandardCharsets.UTF_8).replaceAll("\\p{Cntrl}", "?");
     }
 }

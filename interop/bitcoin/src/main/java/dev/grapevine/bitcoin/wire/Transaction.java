@@ -10,19 +10,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A payment. Legacy form: version i32, inputs, outputs, lock time u32. With witnesses (BIP 144) the bytes 00 01 follow the
- * version, and a list of witness items for each input follows the outputs.
+ * A transaction. The legacy serialization is version i32, inputs, outputs, lock time u32. With witnesses (BIP 144), the
+ * bytes 00 01 follow the version, and a witness stack for each input follows the outputs.
  */
 public final class Transaction {
-    /** All money there will ever be, in satoshi. */
+    /** The total money supply, in satoshi. */
     public static final long MAX_MONEY = 2_100_000_000_000_000L;
 
     private static final int MAX_ITEMS = 0x200_0000;
     private static final int MAX_STRIPPED_BYTES = 1_000_000;
 
-    /** An output of an earlier transaction. */
+    /** A reference to an output of an earlier transaction. */
     public record Outpoint(Hash transaction, int index) implements Comparable<Outpoint> {
-        /** Any order will do: it keeps hash tables fast when somebody chooses names with equal hash codes. */
+        /** Defines an arbitrary order, which keeps hash tables fast under hash flooding. */
         @Override
         public int compareTo(Outpoint other) {
             int order = transaction.compareTo(other.transaction);
@@ -34,15 +34,15 @@ public final class Transaction {
         }
     }
 
-    /** @param value in satoshi */
+    /** An output whose {@code value} is in satoshi. */
     public record Output(long value, byte[] script) {}
 
     private final byte[] bytes;
-    private final int bodyEnd; // where the witnesses begin; 0 if there are none
+    private final int bodyEnd; // offset of the witnesses; 0 if there are none
     private final List<Outpoint> inputs;
     private final List<Output> outputs;
     private final int firstScriptBytes;
-    private final byte @Nullable [] reserved;
+    private final byte @Nullable [] witnessReservedValue;
     private final Hash id;
     private final Hash witnessId;
 
@@ -52,21 +52,21 @@ public final class Transaction {
             List<Outpoint> inputs,
             List<Output> outputs,
             int firstScriptBytes,
-            byte @Nullable [] reserved) {
+            byte @Nullable [] witnessReservedValue) {
         this.bytes = bytes;
         this.bodyEnd = bodyEnd;
         this.inputs = inputs;
         this.outputs = outputs;
         this.firstScriptBytes = firstScriptBytes;
-        this.reserved = reserved;
+        this.witnessReservedValue = witnessReservedValue;
         this.id = idOf(bytes, bodyEnd);
         this.witnessId = bodyEnd == 0 ? id : Hash.of(bytes);
     }
 
     /**
-     * Reads a transaction from its bytes.
+     * Decodes a transaction.
      *
-     * @throws MalformedMessageException if they are none, or more than one
+     * @throws MalformedMessageException unless the bytes are exactly one transaction
      */
     public static Transaction of(byte[] bytes) {
         Reader in = new Reader(bytes, bytes.length);
@@ -78,8 +78,8 @@ public final class Transaction {
     static Transaction read(Reader in) {
         int from = in.position();
         in.skip(4);
-        boolean witnessed = in.peek(0) == 0 && in.peek(1) == 1;
-        if (witnessed) in.skip(2);
+        boolean hasWitnesses = in.peek(0) == 0 && in.peek(1) == 1;
+        if (hasWitnesses) in.skip(2);
         int count = in.count(MAX_ITEMS, 41);
         if (count == 0) throw message("a transaction without inputs");
         List<Outpoint> inputs = new ArrayList<>(count);
@@ -91,19 +91,19 @@ public final class Transaction {
             in.skip(scriptBytes + 4L);
         }
         List<Output> outputs =
-                in.list(MAX_ITEMS, 9, each -> new Output(each.i64(), each.bytes(each.count(MAX_ITEMS, 1))));
-        int bodyEnd = witnessed ? in.position() - from : 0;
-        byte[] reserved = null;
+                in.list(MAX_ITEMS, 9, reader -> new Output(reader.i64(), reader.bytes(reader.count(MAX_ITEMS, 1))));
+        int bodyEnd = hasWitnesses ? in.position() - from : 0;
+        byte[] witnessReservedValue = null;
         boolean empty = true;
-        for (int i = 0; witnessed && i < count; i++)
+        for (int i = 0; hasWitnesses && i < count; i++)
             for (int items = in.count(MAX_ITEMS, 1), item = 0; item < items; item++) {
                 byte[] first = in.bytes(in.count(MAX_ITEMS, 1));
-                if (i == 0 && items == 1 && first.length == 32) reserved = first;
+                if (i == 0 && items == 1 && first.length == 32) witnessReservedValue = first;
                 empty = false;
             }
-        if (witnessed && empty) throw message("a transaction whose witnesses are all empty");
+        if (hasWitnesses && empty) throw message("a transaction whose witnesses are all empty");
         in.skip(4);
-        return new Transaction(in.since(from), bodyEnd, inputs, outputs, firstScriptBytes, reserved);
+        return new Transaction(in.since(from), bodyEnd, inputs, outputs, firstScriptBytes, witnessReservedValue);
     }
 
     private static Hash idOf(byte[] bytes, int bodyEnd) {
@@ -112,15 +112,15 @@ public final class Transaction {
         sha.update(bytes, 0, 4);
         sha.update(bytes, 6, bodyEnd - 6);
         sha.update(bytes, bytes.length - 4, 4);
-        return Hash.twice(sha);
+        return Hash.doubleSha256(sha);
     }
 
-    /** The encoded transaction with its witnesses. */
+    /** Returns the serialization with witnesses. */
     public byte[] bytes() {
         return bytes.clone();
     }
 
-    /** The legacy form, without witnesses. */
+    /** Returns the legacy serialization, without witnesses. */
     public byte[] stripped() {
         if (bodyEnd == 0) return bytes();
         return new Writer()
@@ -134,12 +134,12 @@ public final class Transaction {
         out.bytes(witnesses ? bytes : stripped());
     }
 
-    /** The hash of the legacy form: the name of the payment. */
+    /** Returns the txid, the hash of the legacy serialization. */
     public Hash id() {
         return id;
     }
 
-    /** The hash of all bytes: the name of this very form. Equal to {@link #id} without witnesses. */
+    /** Returns the wtxid, the hash including witnesses. Equal to {@link #id} if there are none. */
     public Hash witnessId() {
         return witnessId;
     }
@@ -152,7 +152,7 @@ public final class Transaction {
         return outputs;
     }
 
-    /** All bytes, witnesses included. */
+    /** Returns the size including witnesses. */
     public int sizeBytes() {
         return bytes.length;
     }
@@ -161,7 +161,7 @@ public final class Transaction {
         return bodyEnd == 0 ? bytes.length : bodyEnd + 2;
     }
 
-    /** The size that fees are paid for: a byte of a witness counts a quarter (BIP 141). */
+    /** Returns the virtual size, on which fees are based: witness bytes count a quarter (BIP 141). */
     public int virtualBytes() {
         return (3 * strippedBytes() + bytes.length + 3) / 4;
     }
@@ -170,34 +170,34 @@ public final class Transaction {
         return 3 * strippedBytes() + bytes.length;
     }
 
-    /** Whether this makes new money, as the first transaction of each block does. */
+    /** Returns whether this is a coinbase transaction. */
     public boolean isCoinbase() {
         return inputs.size() == 1 && inputs.getFirst().isNull();
     }
 
-    /** The only witness item of a coinbase, which its commitment to all witnesses includes; null if there is none. */
-    byte @Nullable [] reserved() {
-        return reserved;
+    /** Returns the witness reserved value of a coinbase, or null if there is none. */
+    byte @Nullable [] witnessReservedValue() {
+        return witnessReservedValue;
     }
 
-    /** What breaks the rules that need no other transaction, or null if nothing does. */
-    public @Nullable String fault() {
+    /** Runs the context-free checks. Returns why the transaction is invalid, or null. */
+    public @Nullable String validate() {
         if (outputs.isEmpty()) return "no outputs";
         if (strippedBytes() > MAX_STRIPPED_BYTES) return "larger than a block";
         long sum = 0;
-        for (Output each : outputs) {
-            if (each.value < 0 || each.value > MAX_MONEY) return "an output of " + each.value + " satoshi";
-            sum += each.value;
-            if (sum > MAX_MONEY) return "more money than there is";
+        for (Output output : outputs) {
+            if (output.value < 0 || output.value > MAX_MONEY) return "an output of " + output.value + " satoshi";
+            sum += output.value;
+            if (sum > MAX_MONEY) return "total output exceeds the money supply";
         }
         if (isCoinbase())
             return firstScriptBytes < 2 || firstScriptBytes > 100
                     ? "a coinbase script of " + firstScriptBytes + " bytes"
                     : null;
         Set<Outpoint> spent = new HashSet<>();
-        for (Outpoint each : inputs) {
-            if (each.isNull()) return "an input from nowhere";
-            if (!spent.add(each)) return "one output spent twice";
+        for (Outpoint input : inputs) {
+            if (input.isNull()) return "null outpoint";
+            if (!spent.add(input)) return "duplicate input";
         }
         return null;
     }

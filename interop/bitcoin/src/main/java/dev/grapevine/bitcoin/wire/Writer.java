@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Writes the fields of one message into an array that grows. */
+/** Writes the fields of one message into a growable array. */
 final class Writer {
     private byte[] bytes = new byte[128];
     private int size;
@@ -14,13 +14,13 @@ final class Writer {
         return Arrays.copyOf(bytes, size);
     }
 
-    Writer bytes(byte[] more) {
-        return bytes(more, 0, more.length);
+    Writer bytes(byte[] source) {
+        return bytes(source, 0, source.length);
     }
 
-    Writer bytes(byte[] more, int from, int count) {
+    Writer bytes(byte[] source, int from, int count) {
         if (count > bytes.length - size) bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, size + count));
-        System.arraycopy(more, from, bytes, size, count);
+        System.arraycopy(source, from, bytes, size, count);
         size += count;
         return this;
     }
@@ -47,7 +47,7 @@ final class Writer {
         return number(value, 8);
     }
 
-    /** A short id of a transaction in a compact block. */
+    /** Writes a 48-bit short transaction id. */
     Writer i48(long value) {
         return number(value, 6);
     }
@@ -56,7 +56,7 @@ final class Writer {
         return i64(hash.w0()).i64(hash.w1()).i64(hash.w2()).i64(hash.w3());
     }
 
-    Writer compact(long value) {
+    Writer compactSize(long value) {
         if (value >= 0 && value < 0xFD) return u8((int) value);
         if (value >= 0 && value <= 0xFFFF) return u8(0xFD).number(value, 2);
         return value >>> 32 == 0 ? u8(0xFE).i32(value) : u8(0xFF).i64(value);
@@ -64,12 +64,12 @@ final class Writer {
 
     Writer text(String text) {
         byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
-        return compact(encoded.length).bytes(encoded);
+        return compactSize(encoded.length).bytes(encoded);
     }
 
     <T> Writer list(List<T> items, BiConsumer<Writer, T> item) {
-        compact(items.size());
-        for (T each : items) item.accept(this, each);
+        compactSize(items.size());
+        for (T element : items) item.accept(this, element);
         return this;
     }
 }

@@ -1,4 +1,4 @@
-/** Bitcoin's messages as bytes: hashes, transactions, blocks, and the envelope around each message. */
+/** Bitcoin's wire format: hashes, transactions, blocks, messages and framing. */
 @NullMarked
 package dev.grapevine.bitcoin.wire;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Messages that bcoin 1.0.2 and bitcoinj 0.17.1 wrote, or that bcoin understood; see the README beside them. */
+/** Tests messages written by bcoin 1.0.2 and bitcoinj 0.17.1, or accepted by bcoin; see the vectors' README. */
 class VectorsTest {
     private static final String TIP = "77daabbf960504574373d98c7d88b4558b1779e1b37178301c5d5acfed9fb43b";
 
@@ -28,8 +28,8 @@ class VectorsTest {
             return HexFormat.of()
                     .parseHex(new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.US_ASCII)
                             .strip());
-        } catch (IOException unreadable) {
-            throw new IllegalStateException(unreadable);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -93,17 +93,17 @@ class VectorsTest {
                 "version-outbound-from-bcoin",
                 "version-to-bcoin"
             })
-    void aMessageOfARealProgramIsReadAndWrittenAgain(String name) {
+    void capturedMessagesRoundTrip(String name) {
         byte[] wire = bytes(name);
         byte[] again = Envelope.encode(Network.REGTEST, read(wire));
         if (name.startsWith("getheaders") || name.startsWith("getblocks-")) {
-            System.arraycopy(wire, 20, again, 20, 8); // the sender's version, which nobody reads, and the checksum
+            System.arraycopy(wire, 20, again, 20, 8); // the sender's version, which is ignored, and the checksum
         }
         assertThat(HexFormat.of().formatHex(again)).isEqualTo(HexFormat.of().formatHex(wire));
     }
 
     @Test
-    void fieldsHaveTheValuesThatTheirSendersMeant() {
+    void decodesTheExpectedFieldValues() {
         Message.Version version = read("version-from-bitcoinj", Message.Version.class);
         assertThat(version.version()).isEqualTo(70_013);
         assertThat(version.nonce()).isZero();
@@ -113,7 +113,7 @@ class VectorsTest {
                 .contains(Address.parse("127.0.0.1:9", 0), Address.parse("250.1.1.3:48444", 0));
         assertThat(read("headers3-from-bcoin", Message.Headers.class).headers())
                 .allMatch(Header::hasProofOfWork)
-                .extracting(each -> each.hash().toString())
+                .extracting(element -> element.hash().toString())
                 .startsWith("69b0f0fb51e44d9f0fbcd3065b9b61bd4748f0ac467ccfd2b348603fb6319e3f");
         Transaction witnessed =
                 read("tx-segwit-full-from-bcoin", Message.TransactionData.class).transaction();
@@ -130,7 +130,7 @@ class VectorsTest {
                 read("block-full-from-bcoin", Message.BlockData.class).block().transactions();
         assertThat(all.stream()
                         .skip(1)
-                        .map(each -> ShortIds.of(compact).id(each))
+                        .map(element -> ShortIds.of(compact).id(element))
                         .toList())
                 .isEqualTo(compact.shortIds());
         assertThat(read("getblocktxn-from-bcoin", Message.GetBlockTransactions.class)
@@ -142,14 +142,14 @@ class VectorsTest {
     void aBlockIsComparedWithItsRootAndItsCommitment() {
         Block block = read("block-full-from-bcoin", Message.BlockData.class).block();
         assertThat(block.header().hash()).hasToString(TIP);
-        assertThat(block.fault()).isNull();
+        assertThat(block.validate()).isNull();
         assertThat(block.bytes(false)).isEqualTo(Arrays.copyOfRange(bytes("block-stripped-from-bcoin"), 24, 24 + 586));
         List<Transaction> doubled = new ArrayList<>(block.transactions());
         doubled.add(doubled.getLast());
-        assertThat(new Block(block.header(), doubled).fault()).matches(fault -> !fault.certain()); // the same root
+        assertThat(new Block(block.header(), doubled).validate()).matches(error -> !error.permanent()); // the same root
         Block stripped =
                 read("block-stripped-from-bcoin", Message.BlockData.class).block();
-        assertThat(stripped.fault()).matches(fault -> !fault.certain());
+        assertThat(stripped.validate()).matches(error -> !error.permanent());
         assertThat(read("block-badpow-to-bcoin", Message.BlockData.class)
                         .block()
                         .header()
@@ -157,7 +157,7 @@ class VectorsTest {
                 .isFalse();
         Block genesis = Block.of(bytes("genesis-regtest.payload"));
         assertThat(genesis.header()).isEqualTo(Network.REGTEST.genesis());
-        assertThat(genesis.fault()).isNull();
+        assertThat(genesis.validate()).isNull();
     }
 
     @ParameterizedTest
@@ -177,7 +177,7 @@ class VectorsTest {
     }
 
     @Test
-    void whatCannotBeReadIsDroppedAndWhatCannotBeFramedEndsTheStream() {
+    void onlyFramingErrorsAreFatal() {
         byte[] sum = bytes("ping-from-bcoin");
         sum[20] ^= 1;
         assertThatThrownBy(() -> read(sum)).hasMessageContaining("checksum").matches(e -> !isFatal(e));
@@ -198,9 +198,9 @@ class VectorsTest {
         return ((MalformedMessageException) thrown).isFatal();
     }
 
-    /** Any change of any message gives a message or a {@link MalformedMessageException}, in pieces of any size. */
+    /** Every mutation, split at any point, yields a message or a {@link MalformedMessageException}. */
     @Test
-    void changedBytesNeverDoMoreThanBreakTheirMessage() {
+    void mutatedPayloadsAreNeverFatal() {
         SplittableRandom random = new SplittableRandom(1);
         List<String> names = List.of(
                 "addr-from-bcoin",

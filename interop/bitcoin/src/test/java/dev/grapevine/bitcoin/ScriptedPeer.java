@@ -15,27 +15,27 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A peer that dials one node, completes the handshake, and then says only what a test wants. */
-final class Talker implements Machine {
-    /** Says it as it is. */
-    record Say(byte[] bytes) implements Command {}
+/** A peer that dials one node, completes the handshake, and then sends only what the test tells it to. */
+final class ScriptedPeer implements Machine {
+    /** Sends raw bytes. */
+    record Send(byte[] bytes) implements Command {}
 
-    final List<Message> heard = new ArrayList<>();
+    final List<Message> received = new ArrayList<>();
     boolean isOpen;
     private final Address to;
     private final Envelope envelope = new Envelope(Network.REGTEST);
     private boolean started;
 
-    Talker(Address to) {
+    ScriptedPeer(Address to) {
         this.to = to;
     }
 
-    static Say say(Message message) {
-        return new Say(Envelope.encode(Network.REGTEST, message));
+    static Send send(Message message) {
+        return new Send(Envelope.encode(Network.REGTEST, message));
     }
 
-    <T extends Message> List<T> heard(Class<T> type) {
-        return heard.stream().filter(type::isInstance).map(type::cast).toList();
+    <T extends Message> List<T> received(Class<T> type) {
+        return received.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
     @Override
@@ -52,27 +52,29 @@ final class Talker implements Machine {
             }
             case Input.StreamConnected connected -> {
                 isOpen = true;
-                PeerAddress nobody = PeerAddress.of(0, 0, new Address(0, 0, 0, true));
-                write(effects, say(new Message.Version(70_016, 9, 0, nobody, nobody, 7, "/talker/", 0, true)));
-                write(effects, say(Signal.VERACK));
+                PeerAddress unspecified = PeerAddress.of(0, 0, new Address(0, 0, 0, true));
+                write(
+                        effects,
+                        send(new Message.Version(70_016, 9, 0, unspecified, unspecified, 7, "/talker/", 0, true)));
+                write(effects, send(Signal.VERACK));
             }
             case Input.StreamBytes(long stream, ByteBuffer bytes) -> {
                 for (Message next; (next = envelope.next(bytes)) != null; ) {
-                    heard.add(next);
-                    if (next instanceof Message.Ping(long nonce)) write(effects, say(new Message.Pong(nonce)));
+                    received.add(next);
+                    if (next instanceof Message.Ping(long nonce)) write(effects, send(new Message.Pong(nonce)));
                 }
             }
             case Input.StreamEnded ended -> isOpen = false;
             case Input.StreamClosed closed -> isOpen = false;
-            case Input.CommandReceived(long id, Say say) -> {
-                if (isOpen) write(effects, say);
+            case Input.CommandReceived(long id, Send command) -> {
+                if (isOpen) write(effects, command);
                 effects.add(new Effect.Complete(id, isOpen));
             }
             default -> {}
         }
     }
 
-    private static void write(Effects effects, Say say) {
-        effects.add(new Effect.WriteStream(1, ByteBuffer.wrap(say.bytes())));
+    private static void write(Effects effects, Send command) {
+        effects.add(new Effect.WriteStream(1, ByteBuffer.wrap(command.bytes())));
     }
 }

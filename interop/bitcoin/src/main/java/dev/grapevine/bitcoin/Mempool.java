@@ -17,34 +17,33 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Transactions that wait for a block. When they take too much memory, those with the lowest fee rates leave. */
-final class Pool {
-    private static final long OVERHEAD_BYTES = 1_000; // what a transaction takes beside its own bytes, about
+/** The unconfirmed transactions. When the size limit is exceeded, those with the lowest fee rates are evicted. */
+final class Mempool {
+    private static final long OVERHEAD_BYTES = 1_000; // approximate memory overhead per entry
 
-    /** A transaction in the pool. */
     static final class Entry {
         final Transaction transaction;
         final long fee; // -1 if unknown
-        final long number; // in the order of arrival
+        final long sequence; // arrival order
         final long arrivedNanos;
         final @Nullable Peer source;
-        boolean isTaken; // another peer has it
-        final int depth; // how many of its ancestors wait too, one after the other
+        boolean isRelayed; // at least one other peer has it
+        final int depth; // length of its chain of unconfirmed ancestors
 
         @Nullable
-        Peer trial; // the only peer that is offered this one; null once everybody is
+        Peer canary; // the only peer it is offered to; null once released to all
 
         private Entry(
-                Transaction transaction, long fee, long number, long arrivedNanos, @Nullable Peer source, int depth) {
+                Transaction transaction, long fee, long sequence, long arrivedNanos, @Nullable Peer source, int depth) {
             this.transaction = transaction;
             this.fee = fee;
-            this.number = number;
+            this.sequence = sequence;
             this.arrivedNanos = arrivedNanos;
             this.source = source;
             this.depth = depth;
         }
 
-        /** Satoshi for 1000 virtual bytes; 0 if the fee is unknown. */
+        /** Returns satoshi per 1000 virtual bytes; 0 if the fee is unknown. */
         long feeRate() {
             return Math.max(0, fee) * 1_000 / transaction.virtualBytes();
         }
@@ -52,14 +51,14 @@ final class Pool {
 
     private final long maxBytes;
     private final Map<Hash, Entry> byId = new LinkedHashMap<>();
-    private final Map<Hash, Entry> byWitnessId = new HashMap<>(); // only looked up
-    private final Map<Outpoint, Entry> spenders = new HashMap<>(); // only looked up
-    private final TreeSet<Entry> cheapest =
-            new TreeSet<>(Comparator.comparingLong(Entry::feeRate).thenComparingLong(each -> each.number));
+    private final Map<Hash, Entry> byWitnessId = new HashMap<>(); // never iterated
+    private final Map<Outpoint, Entry> spenders = new HashMap<>(); // never iterated
+    private final TreeSet<Entry> byFeeRate =
+            new TreeSet<>(Comparator.comparingLong(Entry::feeRate).thenComparingLong(entry -> entry.sequence));
     private long bytes;
-    private long numbers;
+    private long lastSequence;
 
-    Pool(long maxBytes) {
+    Mempool(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
@@ -71,12 +70,12 @@ final class Pool {
         return byId.size();
     }
 
-    /** The number of the newest transaction. */
-    long newest() {
-        return numbers;
+    /** Returns the sequence number of the newest entry. */
+    long lastSequence() {
+        return lastSequence;
     }
 
-    /** Finds a transaction by either of its names. */
+    /** Finds a transaction by txid or wtxid. */
     @Nullable
     Entry find(Hash hash) {
         Entry entry = byId.get(hash);
@@ -95,23 +94,23 @@ final class Pool {
         return outpoint.index() >= 0 && outpoint.index() < outputs.size() ? outputs.get(outpoint.index()) : null;
     }
 
-    /** Those that spend an output that {@code transaction} spends too. */
+    /** Returns the entries that spend an input of {@code transaction}. */
     Set<Entry> conflicts(Transaction transaction) {
         Set<Entry> conflicts = new LinkedHashSet<>();
-        for (Outpoint each : transaction.inputs()) {
-            Entry spender = spenders.get(each);
+        for (Outpoint input : transaction.inputs()) {
+            Entry spender = spenders.get(input);
             if (spender != null && !spender.transaction.id().equals(transaction.id())) conflicts.add(spender);
         }
         return conflicts;
     }
 
-    /** Whether one of {@code entries} is an ancestor of a transaction. */
-    boolean descends(Transaction transaction, Set<Entry> entries) {
+    /** Returns whether any of {@code entries} is an ancestor of the transaction. */
+    boolean descendsFrom(Transaction transaction, Set<Entry> entries) {
         Set<Entry> ancestors = new LinkedHashSet<>();
         List<Transaction> next = new ArrayList<>(List.of(transaction));
         while (!next.isEmpty())
-            for (Outpoint each : next.removeLast().inputs()) {
-                Entry parent = byId.get(each.transaction());
+            for (Outpoint input : next.removeLast().inputs()) {
+                Entry parent = byId.get(input.transaction());
                 if (parent == null || !ancestors.add(parent)) continue;
                 if (entries.contains(parent)) return true;
                 next.add(parent.transaction);
@@ -119,46 +118,46 @@ final class Pool {
         return false;
     }
 
-    /** How many ancestors of a transaction wait too, one after the other. */
+    /** Returns the length of the transaction's longest chain of unconfirmed ancestors. */
     int depth(Transaction transaction) {
         int depth = 0;
-        for (Outpoint each : transaction.inputs()) {
-            Entry parent = byId.get(each.transaction());
+        for (Outpoint input : transaction.inputs()) {
+            Entry parent = byId.get(input.transaction());
             if (parent != null) depth = Math.max(depth, parent.depth + 1);
         }
         return depth;
     }
 
     Entry add(Transaction transaction, long fee, long nowNanos, @Nullable Peer source) {
-        Entry entry = new Entry(transaction, fee, ++numbers, nowNanos, source, depth(transaction));
+        Entry entry = new Entry(transaction, fee, ++lastSequence, nowNanos, source, depth(transaction));
         byId.put(transaction.id(), entry);
         byWitnessId.put(transaction.witnessId(), entry);
-        for (Outpoint each : transaction.inputs()) spenders.put(each, entry);
-        cheapest.add(entry);
+        for (Outpoint input : transaction.inputs()) spenders.put(input, entry);
+        byFeeRate.add(entry);
         bytes += transaction.sizeBytes() + OVERHEAD_BYTES;
-        while (bytes > maxBytes) removeWithChildren(cheapest.first());
+        while (bytes > maxBytes) removeWithDescendants(byFeeRate.first());
         return entry;
     }
 
-    /** Removes one that is in a block. */
+    /** Removes a confirmed transaction. */
     void remove(Entry entry) {
         Transaction transaction = entry.transaction;
         if (!byId.remove(transaction.id(), entry)) return;
         byWitnessId.remove(transaction.witnessId());
-        for (Outpoint each : transaction.inputs()) spenders.remove(each, entry);
-        cheapest.remove(entry);
+        for (Outpoint input : transaction.inputs()) spenders.remove(input, entry);
+        byFeeRate.remove(entry);
         bytes -= transaction.sizeBytes() + OVERHEAD_BYTES;
     }
 
-    /** Removes one that will never be in a block, and all that spend its outputs. */
-    void removeWithChildren(Entry entry) {
-        List<Entry> gone = new ArrayList<>(List.of(entry));
-        for (int i = 0; i < gone.size(); i++) {
-            Transaction parent = gone.get(i).transaction;
-            remove(gone.get(i));
+    /** Removes a transaction and all its descendants. */
+    void removeWithDescendants(Entry entry) {
+        List<Entry> removed = new ArrayList<>(List.of(entry));
+        for (int i = 0; i < removed.size(); i++) {
+            Transaction parent = removed.get(i).transaction;
+            remove(removed.get(i));
             for (int output = 0; output < parent.outputs().size(); output++) {
                 Entry child = spenders.get(new Outpoint(parent.id(), output));
-                if (child != null) gone.add(child);
+                if (child != null) removed.add(child);
             }
         }
     }

@@ -3,7 +3,7 @@ package dev.grapevine.bitcoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bitcoin.wire.Block;
-import dev.grapevine.bitcoin.wire.Made;
+import dev.grapevine.bitcoin.wire.Fixtures;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
@@ -24,13 +24,13 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a block and a transaction spread among many nodes that trust each other and dial eight others each; and how the same
- * bytes spread on a topic. 200 nodes; {@code -Dbitcoin.nodes=10000} for more.
+ * Measures the propagation of a block and a transaction among trusting nodes with eight outbound peers each, and of the
+ * same bytes on a Grapevine topic. 200 nodes by default; set {@code -Dbitcoin.nodes=10000} for more.
  */
-class SpreadTest {
+class PropagationTest {
     private static final int NODES = Integer.getInteger("bitcoin.nodes", 200);
-    private static final int LINKS = 8;
-    private static final int TCP_BYTES = 40; // headers of a segment
+    private static final int OUTBOUND_PEERS = 8;
+    private static final int TCP_BYTES = 40; // TCP/IP header overhead
 
     private final Simulation sim = Simulation.of(1);
     private final List<Double> arrivals = new ArrayList<>();
@@ -42,24 +42,24 @@ class SpreadTest {
         return Address.ipv4(0x0A00_0001 + host, 7946);
     }
 
-    /** The curve, and the bytes that each node sent for it. */
-    private double report(String what) {
+    /** Prints the propagation percentiles and returns the bytes sent per node. */
+    private double report(String label) {
         arrivals.sort(null);
         double cost = bytes / (double) NODES;
         System.out.printf(
                 Locale.ROOT,
                 "%s among %d nodes: half after %.3f s, 90 %% after %.3f s, all after %.3f s; %.0f bytes a node%n",
-                what,
+                label,
                 NODES,
-                at(0.5),
-                at(0.9),
-                at(1),
+                percentile(0.5),
+                percentile(0.9),
+                percentile(1),
                 cost);
         return cost;
     }
 
-    private double at(double share) {
-        return arrivals.get((int) Math.ceil(share * arrivals.size()) - 1);
+    private double percentile(double fraction) {
+        return arrivals.get((int) Math.ceil(fraction * arrivals.size()) - 1);
     }
 
     private void start() {
@@ -70,15 +70,15 @@ class SpreadTest {
     }
 
     @Test
-    void newsReachesEveryNodeOnceAndATopicIsFasterAndCheaper() {
+    void reachesEveryNodeOnceAndATopicIsFasterAndCheaper() {
         SplittableRandom graph = new SplittableRandom(1);
         for (int i = 0; i < NODES; i++) {
             int self = i;
             List<Address> peers = graph.ints(0, NODES)
                     .filter(other -> other != self)
                     .distinct()
-                    .limit(LINKS)
-                    .mapToObj(SpreadTest::address)
+                    .limit(OUTBOUND_PEERS)
+                    .mapToObj(PropagationTest::address)
                     .toList();
             sim.add(start -> new BitcoinMachine(
                     BitcoinSettings.of(Network.REGTEST, start.address())
@@ -86,7 +86,9 @@ class SpreadTest {
                             .validator(Validator.TRUSTING),
                     start.random()));
         }
-        sim.network().link(Link.LAN.latency(new Latency.Uniform(1_000_000, 1_100_000))); // as in the swarm of topics
+        sim.network()
+                .link(Link.LAN.latency(
+                        new Latency.Uniform(1_000_000, 1_100_000))); // the same as in the topic simulation
         sim.observe(new Observer() {
             @Override
             public void performing(long atNanos, Host host, Effect effect) {
@@ -102,29 +104,31 @@ class SpreadTest {
         sim.runFor(Duration.ofSeconds(5));
 
         start();
-        Block block = Made.block(Network.REGTEST.genesis(), 1, 0, List.of());
+        Block block = Fixtures.block(Network.REGTEST.genesis(), 1, 0, List.of());
         sim.command(sim.hosts().getFirst(), new BitcoinCommand.SendBlock(block));
         sim.runFor(Duration.ofSeconds(2));
         assertThat(arrivals).hasSize(NODES);
         report("A block");
-        assertThat(at(1)).isLessThan(0.1);
+        assertThat(percentile(1)).isLessThan(0.1);
 
         start();
-        Transaction payment = Made.spend(block.transactions().getFirst(), 0, 4, 1_000);
-        sim.command(sim.hosts().getLast(), new BitcoinCommand.Send(payment));
+        Transaction transaction = Fixtures.spend(block.transactions().getFirst(), 0, 4, 1_000);
+        sim.command(sim.hosts().getLast(), new BitcoinCommand.Send(transaction));
         sim.runFor(Duration.ofSeconds(20));
         assertThat(arrivals).hasSize(NODES);
         assertThat(payloads).isEqualTo(NODES - 1);
         double cost = report("A transaction");
-        assertThat(at(0.9)).isBetween(2.0, 10.0); // published: 8.6 s among 110,000 nodes, of which most accept no links
-        assertThat(at(1)).isLessThan(20.0);
+        assertThat(percentile(0.9))
+                .isBetween(
+                        2.0, 10.0); // published value: 8.6 s among 110,000 nodes, most of which accept no connections
+        assertThat(percentile(1)).isLessThan(20.0);
 
         TopicSwarm topics = new TopicSwarm(NODES, 1);
         topics.run(5_000_000_000L);
-        topics.publish(0, Guarantee.RELIABLE, payment.bytes());
+        topics.publish(0, Guarantee.RELIABLE, transaction.bytes());
         topics.run(5_000_000_000L);
         TopicSwarm.Measures measures = topics.measures();
-        double topicCost = measures.sentPerDelivery() * payment.sizeBytes() + measures.controlBytesPerDelivery();
+        double topicCost = measures.sentPerDelivery() * transaction.sizeBytes() + measures.controlBytesPerDelivery();
         System.out.printf(
                 Locale.ROOT,
                 "The same bytes on a topic: half after %.4f s, all after %.4f s; %.0f bytes a node without headers%n",

@@ -4,73 +4,77 @@ import dev.grapevine.bitcoin.wire.Transaction.Outpoint;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Transactions and blocks for tests, valid but for scripts. */
-public final class Made {
-    /** Everybody may spend it: "true" after some padding, since very short transactions are not relayed. */
+/** Builds transactions and blocks that are valid apart from their scripts. */
+public final class Fixtures {
+    /** An anyone-can-spend script, padded because very short transactions are not relayed. */
     private static final byte[] TRUE = {0x61, 0x61, 0x61, 0x61, 0x61, 0x51};
 
-    private Made() {}
+    private Fixtures() {}
 
-    /** Makes money for height {@code height}; {@code extra} tells it from others. */
+    /** Returns a coinbase for {@code height}; {@code extra} makes it unique. */
     public static Transaction coinbase(int height, int extra) {
-        Writer out = new Writer().i32(1).compact(1).hash(Hash.ZERO).i32(-1);
-        out.compact(9).u8(4).i32(height).i32(extra).i32(-1);
-        return Transaction.of(out.compact(1)
+        Writer out = new Writer().i32(1).compactSize(1).hash(Hash.ZERO).i32(-1);
+        out.compactSize(9).u8(4).i32(height).i32(extra).i32(-1);
+        return Transaction.of(out.compactSize(1)
                 .i64(5_000_000_000L)
-                .compact(TRUE.length)
+                .compactSize(TRUE.length)
                 .bytes(TRUE)
                 .i32(0)
                 .toBytes());
     }
 
-    /** Spends an output of {@code value} satoshi into {@code parts} new ones. */
+    /** Splits an output into {@code parts} new ones. */
     public static Transaction spend(Transaction from, int index, int parts, long fee) {
-        long each = (from.outputs().get(index).value() - fee) / parts;
+        long value = (from.outputs().get(index).value() - fee) / parts;
         Writer out = new Writer()
                 .i32(1)
-                .compact(1)
+                .compactSize(1)
                 .hash(from.id())
                 .i32(index)
-                .compact(0)
+                .compactSize(0)
                 .i32(-1)
-                .compact(parts);
-        for (int i = 0; i < parts; i++) out.i64(each).compact(TRUE.length).bytes(TRUE);
+                .compactSize(parts);
+        for (int i = 0; i < parts; i++) out.i64(value).compactSize(TRUE.length).bytes(TRUE);
         return Transaction.of(out.i32(0).toBytes());
     }
 
-    /** The same payment with a witness; {@code extra} tells its forms apart. */
-    public static Transaction witnessed(Transaction payment, int extra) {
-        byte[] bytes = payment.bytes();
+    /** Adds a witness to a transaction; {@code extra} distinguishes the variants. */
+    public static Transaction withWitness(Transaction transaction, int extra) {
+        byte[] bytes = transaction.bytes();
         Writer out = new Writer().bytes(bytes, 0, 4).u8(0).u8(1).bytes(bytes, 4, bytes.length - 8);
-        for (int i = 0; i < payment.inputs().size(); i++)
-            out.compact(1).compact(4).i32(extra);
+        for (int i = 0; i < transaction.inputs().size(); i++)
+            out.compactSize(1).compactSize(4).i32(extra);
         return Transaction.of(out.bytes(bytes, bytes.length - 4, 4).toBytes());
     }
 
-    /** Spends outputs that do not exist, and whose names were chosen so that their hash codes are equal. */
+    /** Spends nonexistent outpoints that all have the same hash code. */
     public static Transaction colliding(int inputs) {
-        Writer out = new Writer().i32(1).compact(inputs);
+        Writer out = new Writer().i32(1).compactSize(inputs);
         for (long i = 0; i < inputs; i++)
-            out.hash(new Hash(i * 31, i, i, i)).i32(0).compact(0).i32(-1);
-        return Transaction.of(
-                out.compact(1).i64(1).compact(TRUE.length).bytes(TRUE).i32(0).toBytes());
+            out.hash(new Hash(i * 31, i, i, i)).i32(0).compactSize(0).i32(-1);
+        return Transaction.of(out.compactSize(1)
+                .i64(1)
+                .compactSize(TRUE.length)
+                .bytes(TRUE)
+                .i32(0)
+                .toBytes());
     }
 
     /** Spends the first outputs of two transactions. */
     public static Transaction join(Transaction one, Transaction other, long fee) {
-        Writer out = new Writer().i32(1).compact(2);
-        for (Transaction each : List.of(one, other))
-            out.hash(each.id()).i32(0).compact(0).i32(-1);
+        Writer out = new Writer().i32(1).compactSize(2);
+        for (Transaction parent : List.of(one, other))
+            out.hash(parent.id()).i32(0).compactSize(0).i32(-1);
         long sum = one.outputs().getFirst().value() + other.outputs().getFirst().value();
-        return Transaction.of(out.compact(1)
+        return Transaction.of(out.compactSize(1)
                 .i64(sum - fee)
-                .compact(TRUE.length)
+                .compactSize(TRUE.length)
                 .bytes(TRUE)
                 .i32(0)
                 .toBytes());
     }
 
-    /** A block on {@code previous}, with its proof of work on the network for tests. */
+    /** Mines a regtest block on {@code previous}. */
     public static Block block(Header previous, int height, int extra, List<Transaction> transactions) {
         List<Transaction> all = new ArrayList<>(List.of(coinbase(height, extra)));
         all.addAll(transactions);
@@ -83,7 +87,7 @@ public final class Made {
         }
     }
 
-    /** {@code count} blocks without payments on {@code previous}. */
+    /** Mines {@code count} empty blocks on {@code previous}. */
     public static List<Block> chain(Header previous, int height, int extra, int count) {
         List<Block> blocks = new ArrayList<>();
         Header last = previous;
@@ -94,8 +98,8 @@ public final class Made {
         return blocks;
     }
 
-    /** An output that does not exist. */
-    public static Outpoint nothing() {
+    /** Returns a nonexistent outpoint. */
+    public static Outpoint missingOutpoint() {
         return new Outpoint(new Hash(1, 2, 3, 4), 0);
     }
 }

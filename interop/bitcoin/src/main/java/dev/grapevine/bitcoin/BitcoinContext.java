@@ -9,8 +9,8 @@ import dev.grapevine.core.Timers;
 import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator;
 
-/** Everything that belongs to one node: its settings, the input being handled, the timers, and the parts that share them. */
-final class Context {
+/** The shared state of one node: settings, the current input, timers and the protocol components. */
+final class BitcoinContext {
     static final long SECOND = 1_000_000_000L;
 
     final BitcoinSettings settings;
@@ -20,39 +20,39 @@ final class Context {
     private final long k1;
     private Effects effects = new Effects();
     private long nowNanos;
-    private long bornMillis; // when the machine was started, by the wall clock
+    private long startEpochMillis; // wall-clock time at which the machine started
 
     final Chain chain;
-    final Coins coins = new Coins();
-    final Pool pool;
-    final Peers peers;
+    final UtxoSet utxos = new UtxoSet();
+    final Mempool mempool;
+    final PeerManager peers;
     final Handshake handshake;
-    final Spreads spreads;
-    final Transactions transactions;
+    final PropagationTracker propagation;
+    final TransactionHandler transactions;
     final Announcer announcer;
     final BlockSync sync;
     final CompactBlocks compact;
-    final Server server;
-    final AddressBook book;
-    final AddressGossip addresses;
+    final RequestHandler server;
+    final AddressManager addressManager;
+    final AddressRelay addressRelay;
 
-    Context(BitcoinSettings settings, RandomGenerator random) {
+    BitcoinContext(BitcoinSettings settings, RandomGenerator random) {
         this.settings = settings;
         this.random = random;
         this.k0 = random.nextLong();
         this.k1 = random.nextLong();
         this.chain = new Chain(settings);
-        this.pool = new Pool(settings.poolBytes);
-        this.peers = new Peers(this);
+        this.mempool = new Mempool(settings.mempoolBytes);
+        this.peers = new PeerManager(this);
         this.handshake = new Handshake(this);
-        this.spreads = new Spreads(this);
-        this.transactions = new Transactions(this);
+        this.propagation = new PropagationTracker(this);
+        this.transactions = new TransactionHandler(this);
         this.announcer = new Announcer(this);
         this.sync = new BlockSync(this);
         this.compact = new CompactBlocks(this);
-        this.server = new Server(this);
-        this.book = new AddressBook(this);
-        this.addresses = new AddressGossip(this);
+        this.server = new RequestHandler(this);
+        this.addressManager = new AddressManager(this);
+        this.addressRelay = new AddressRelay(this);
     }
 
     void begin(long nowNanos, Effects effects) {
@@ -65,28 +65,28 @@ final class Context {
     }
 
     void setClock(long epochMillis) {
-        bornMillis = epochMillis - nowNanos / 1_000_000;
+        startEpochMillis = epochMillis - nowNanos / 1_000_000;
     }
 
-    /** The wall clock at a moment of the machine's time. */
+    /** Converts a machine time to the wall clock. */
     long epochMillis(long atNanos) {
-        return bornMillis + atNanos / 1_000_000;
+        return startEpochMillis + atNanos / 1_000_000;
     }
 
     long epochSeconds() {
         return epochMillis(nowNanos) / 1_000;
     }
 
-    /** A number that follows from {@code words}, and that nobody else can know. */
-    long keyed(long... words) {
+    /** Returns a SipHash of {@code words} under this node's secret key. */
+    long keyedHash(long... words) {
         return ShortIds.sipHash(k0, k1, words);
     }
 
-    Recent recent(int capacity) {
-        return new Recent(capacity, k0, k1);
+    RollingFilter newFilter(int capacity) {
+        return new RollingFilter(capacity, k0, k1);
     }
 
-    /** The time until the next event of a kind that comes every {@code meanNanos} on average. */
+    /** Draws an exponentially distributed delay with mean {@code meanNanos}. */
     long exponential(long meanNanos) {
         return (long) (-StrictMath.log(1 - random.nextDouble()) * meanNanos);
     }
@@ -103,7 +103,7 @@ final class Context {
         if (peer.closed) return;
         byte[] bytes = Envelope.encode(settings.network, message);
         peer.unsentBytes += bytes.length;
-        peer.counts.bytesOut += bytes.length;
+        peer.stats.bytesOut += bytes.length;
         effects.add(new Effect.WriteStream(peer.stream, ByteBuffer.wrap(bytes)));
     }
 }
