@@ -15,26 +15,26 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "bitcoin",
         description = {
-            "Listen to a Bitcoin network: which nodes there are, and how transactions and blocks spread among them.",
-            "It stays with the node you name and up to seven others, and relays nothing."
+            "Observe a Bitcoin network: its nodes, and how transactions and blocks propagate among them.",
+            "Stays connected to the given node and up to seven others, and relays nothing."
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  # News as it arrives, until Ctrl-C",
+            "  # Announcements as they arrive, until Ctrl-C",
             "  grapevine inspect bitcoin 10.0.0.5",
-            "  # Visit every node that others name, five a second",
+            "  # Crawl the network, five nodes per second",
             "  grapevine inspect bitcoin 10.0.0.5 --map",
             "  # In a browser",
             "  grapevine inspect bitcoin 10.0.0.5 --http 127.0.0.1:8501",
-            "  # For a program",
+            "  # For scripts",
             "  grapevine inspect bitcoin 127.0.0.1 --network regtest --once --json"
         })
 public final class InspectBitcoinCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",
-            description = "Any node; by default at the port of its network.")
-    private String at = "";
+            description = "Any node; the port defaults to that of the network.")
+    private String node = "";
 
     @Option(
             names = "--network",
@@ -42,21 +42,21 @@ public final class InspectBitcoinCommand implements Callable<Integer> {
             description = "main, testnet3, testnet4, signet or regtest (default: main).")
     private Network network = Network.MAIN;
 
-    @Option(names = "--map", description = "Visit all nodes once, instead of staying with a few.")
+    @Option(names = "--map", description = "Crawl the network, visiting each node once.")
     private boolean map;
 
     @Mixin
-    private InspectOptions looks = new InspectOptions();
+    private InspectOptions options = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        InetSocketAddress address = looks.contactAddress(output, at, network.port());
-        Address first = Address.of(address.getAddress().getAddress(), address.getPort());
-        try (BitcoinTap tap = new BitcoinTap(first, network, map)) {
-            return looks.run(output, tap);
+        InetSocketAddress address = options.contactAddress(output, node, network.port());
+        Address seed = Address.of(address.getAddress().getAddress(), address.getPort());
+        try (BitcoinInspector inspector = new BitcoinInspector(seed, network, map)) {
+            return options.run(output, inspector);
         }
     }
 }

@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "cassandra",
         description = {
-            "Look into a running Cassandra cluster without joining it: its nodes, and who believes what of whom.",
-            "It asks one node a second, and no node lists it. The nodes must be able to connect to this computer."
+            "Inspect a running Cassandra cluster without joining it: its nodes and their membership views.",
+            "Polls one node per second and is not listed by any. The nodes must be able to connect to this host."
         },
         mixinStandardHelpOptions = true,
         footer = {
@@ -35,8 +35,8 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",
-            description = "Any node; its storage port, not the one for clients.")
-    private String at = "";
+            description = "Any node, with its storage port (not the CQL port).")
+    private String node = "";
 
     @Option(
             names = "--cluster",
@@ -54,54 +54,54 @@ public final class InspectCassandraCommand implements Callable<Integer> {
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
-            description = "Where to take the nodes' answers (default: a free port).")
+            description = "Where to listen for the nodes' responses (default: a free port).")
     private @Nullable String bind;
 
     @Option(
             names = "--advertise",
             paramLabel = "ADDRESS[:PORT]",
-            description = "The same address as the nodes see it, if that differs.")
+            description = "The address that the nodes connect to, if it differs from --bind.")
     private @Nullable String advertise;
 
     @Option(
             names = "--tls",
             description = {
-                "Use TLS, for clusters with server_encryption_options. Keys and trust are those of Java:",
+                "Use TLS, for clusters with server_encryption_options. Uses the JVM's key and trust stores:",
                 "JAVA_TOOL_OPTIONS='-Djavax.net.ssl.keyStore=FILE -Djavax.net.ssl.trustStore=FILE ...'"
             })
     private boolean tls;
 
     @Mixin
-    private InspectOptions looks = new InspectOptions();
+    private InspectOptions options = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Address contact = address(looks.contactAddress(output, at, PORT));
-        Address here = bind == null ? CassandraObserver.localAddressFor(contact) : address(output.address(bind, 0));
-        Address seen = advertise == null ? here : address(output.address(advertise, here.port()));
+        Address contact = address(options.contactAddress(output, node, PORT));
+        Address listen = bind == null ? CassandraObserver.localAddressFor(contact) : address(output.address(bind, 0));
+        Address advertised = advertise == null ? listen : address(output.address(advertise, listen.port()));
         String className = partitioner.contains(".") ? partitioner : "org.apache.cassandra.dht." + partitioner;
-        try (CassandraTap tap = new CassandraTap(contact, listener -> {
+        try (CassandraInspector inspector = new CassandraInspector(contact, listener -> {
             try {
                 return CassandraObserver.open(
                         cluster,
-                        here,
-                        seen,
+                        listen,
+                        advertised,
                         tls ? SSLContext.getDefault() : null,
                         List.of(contact),
                         settings -> settings.partitioner(className),
                         listener);
-            } catch (NoSuchAlgorithmException unusable) {
-                throw new IOException("the keys of Java cannot be used: " + unusable.getMessage(), unusable);
-            } catch (IllegalArgumentException refused) {
-                throw output.usageError(refused.getMessage());
+            } catch (NoSuchAlgorithmException e) {
+                throw new IOException("cannot load the default TLS context: " + e.getMessage(), e);
+            } catch (IllegalArgumentException e) {
+                throw output.usageError(e.getMessage());
             }
         })) {
-            // Also after Ctrl-C no node shall have an answer left that it cannot deliver.
-            Runtime.getRuntime().addShutdownHook(new Thread(tap::close));
-            return looks.run(output, tap);
+            // Wait for outstanding responses on Ctrl-C too, so that no node fails to deliver one.
+            Runtime.getRuntime().addShutdownHook(new Thread(inspector::close));
+            return options.run(output, inspector);
         }
     }
 

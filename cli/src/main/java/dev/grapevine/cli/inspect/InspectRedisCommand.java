@@ -16,9 +16,9 @@ import redis.clients.jedis.HostAndPort;
 @Command(
         name = "redis",
         description = {
-            "Look into a running Redis or Valkey cluster: its nodes, their slots, and who believes what of whom.",
-            "It asks by client commands only and changes nothing, unless you give --join: then it becomes a member"
-                    + " without data, and sees failovers step by step. When it ends, it makes all nodes forget it."
+            "Inspect a running Redis or Valkey cluster: its nodes, their slots and their membership views.",
+            "Uses read-only client commands. With --join it instead joins the cluster bus as a member"
+                    + " without data and shows each step of a failover. On exit it sends CLUSTER FORGET to all nodes."
         },
         mixinStandardHelpOptions = true,
         footer = {
@@ -28,16 +28,16 @@ import redis.clients.jedis.HostAndPort;
             "  grapevine inspect redis 10.0.0.5 --join",
             "  # In a browser",
             "  grapevine inspect redis 10.0.0.5 --join --http 127.0.0.1:8501",
-            "  # For a program",
+            "  # For scripts",
             "  REDISCLI_AUTH=secret grapevine inspect redis 10.0.0.5 --user admin --tls --once --json"
         })
 public final class InspectRedisCommand implements Callable<Integer> {
     private static final int PORT = 6379;
     private static final int TIMEOUT_MILLIS = 5_000;
-    private static final int MOST_PORT = 55_535; // the port for the other nodes is 10,000 higher
+    private static final int MAX_PORT = 55_535; // the bus port is 10,000 higher
 
-    @Parameters(arity = "0..1", paramLabel = "HOST[:PORT]", description = "Any node; its port for clients.")
-    private String at = "";
+    @Parameters(arity = "0..1", paramLabel = "HOST[:PORT]", description = "Any node, with its client port.")
+    private String node = "";
 
     @Option(
             names = "--user",
@@ -48,7 +48,7 @@ public final class InspectRedisCommand implements Callable<Integer> {
     @Option(
             names = "--tls",
             description = {
-                "Use TLS. The nodes' certificates must name their IP addresses. Keys and trust are those of Java:",
+                "Use TLS. Certificates must list the nodes' IP addresses. Uses the JVM's key and trust stores:",
                 "JAVA_TOOL_OPTIONS='-Djavax.net.ssl.keyStore=FILE -Djavax.net.ssl.trustStore=FILE ...'"
             })
     private boolean tls;
@@ -59,38 +59,38 @@ public final class InspectRedisCommand implements Callable<Integer> {
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS[:PORT]",
-            description = "With --join: where the nodes reach this program. Its port for them is 10,000 higher.")
+            description = "With --join: the observer's client address. Its bus port is 10,000 higher.")
     private String bind = "0.0.0.0:0";
 
     @Mixin
-    private InspectOptions looks = new InspectOptions();
+    private InspectOptions options = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
-    @SuppressWarnings("deprecation") // Jedis' newer options cannot use the keys that Java is started with
+    @SuppressWarnings("deprecation") // Jedis' newer TLS options cannot use the JVM's default key store
     public Integer call() throws IOException, InterruptedException {
-        var address = looks.contactAddress(output, at, PORT);
+        var address = options.contactAddress(output, node, PORT);
         String password = System.getenv("REDISCLI_AUTH");
         if (user != null && password == null)
             throw output.usageError("--user needs the password in the variable REDISCLI_AUTH");
-        RedisTap tap = new RedisTap(DefaultJedisClientConfig.builder()
+        RedisInspector inspector = new RedisInspector(DefaultJedisClientConfig.builder()
                 .autoNegotiateProtocol(false)
                 .timeoutMillis(TIMEOUT_MILLIS)
                 .user(user)
                 .password(password)
                 .ssl(tls)
                 .build());
-        HostAndPort first = HostAndPort.from(
+        HostAndPort seed = HostAndPort.from(
                 Address.of(address.getAddress().getAddress(), address.getPort()).toString());
-        if (!join) return looks.run(output, new SnapshotDiff(() -> tap.look(first)));
-        Address own = Address.parse(bind, 0);
-        if (own == null) throw output.usageError("--bind " + bind + " is no IP address");
-        if (own.port() > MOST_PORT)
-            throw output.usageError("--bind " + bind + ": the port must be " + MOST_PORT + " at most");
-        try (RedisInsider insider = new RedisInsider(tap, first, own, output::printError)) {
-            return looks.run(output, insider);
+        if (!join) return options.run(output, new SnapshotDiff(() -> inspector.snapshot(seed)));
+        Address bindAddress = Address.parse(bind, 0);
+        if (bindAddress == null) throw output.usageError("--bind " + bind + " is not an IP address");
+        if (bindAddress.port() > MAX_PORT)
+            throw output.usageError("--bind " + bind + ": the port must be at most " + MAX_PORT);
+        try (RedisObserver observer = new RedisObserver(inspector, seed, bindAddress, output::printError)) {
+            return options.run(output, observer);
         }
     }
 }

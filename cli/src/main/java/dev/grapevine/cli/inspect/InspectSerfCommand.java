@@ -22,14 +22,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "serf",
         description =
-                "Look into a running Serf cluster without joining it: who is there, and who believes what of whom.",
+                "Inspect a running Serf cluster without joining it: its members and their membership views.",
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
             "  grapevine inspect serf 10.0.0.5",
-            "  # The same in a browser, with round trips",
+            "  # The same in a browser, with round-trip times",
             "  grapevine inspect serf 10.0.0.5 --http 127.0.0.1:8501",
-            "  # For a program",
+            "  # For scripts",
             "  grapevine inspect serf 10.0.0.5 --once --json | jq .views"
         })
 public final class InspectSerfCommand implements Callable<Integer> {
@@ -38,8 +38,8 @@ public final class InspectSerfCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST[:PORT]",
-            description = "Any member; its gossip port, not the one for RPC.")
-    private String at = "";
+            description = "Any member, with its gossip port (not the RPC port).")
+    private String node = "";
 
     @Option(names = "--key-file", paramLabel = "FILE", description = "The cluster's key in Base64, if it is encrypted.")
     private @Nullable Path keyFile;
@@ -48,17 +48,17 @@ public final class InspectSerfCommand implements Callable<Integer> {
     private String label = "";
 
     @Mixin
-    private InspectOptions looks = new InspectOptions();
+    private InspectOptions options = new InspectOptions();
 
     @Mixin
     private Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        SerfTap tap = output.validated(
-                () -> new SerfTap(new WireSettings(Bytes.utf8(label), false, 1), keys(), looks.hasDashboard(output)));
-        InetSocketAddress address = looks.contactAddress(output, at, PORT);
-        return looks.run(output, new SnapshotDiff(() -> tap.look(address)));
+        SerfInspector inspector = output.validated(
+                () -> new SerfInspector(new WireSettings(Bytes.utf8(label), false, 1), keys(), options.hasDashboard(output)));
+        InetSocketAddress address = options.contactAddress(output, node, PORT);
+        return options.run(output, new SnapshotDiff(() -> inspector.snapshot(address)));
     }
 
     private Keyring keys() {
@@ -72,9 +72,9 @@ public final class InspectSerfCommand implements Callable<Integer> {
                 if (key.length != 16 && key.length != 24 && key.length != 32)
                     throw new IllegalArgumentException("it has " + key.length + " bytes");
                 keys.add(Bytes.of(key));
-            } catch (IOException | IllegalArgumentException unusable) {
+            } catch (IOException | IllegalArgumentException e) {
                 throw new IllegalArgumentException("--key-file " + keyFile
-                        + " has no key of 16, 24 or 32 bytes in Base64: " + unusable.getMessage());
+                        + " must contain a Base64 key of 16, 24 or 32 bytes: " + e.getMessage());
             }
         return new Keyring(keys);
     }

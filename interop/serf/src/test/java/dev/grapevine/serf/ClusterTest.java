@@ -17,16 +17,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Clusters of real machines on a virtual network. A failing seed runs alone with {@code -Dgrapevine.seed=N}. */
+/** Tests clusters of Serf machines on a virtual network. Replay a failing seed with {@code -Dgrapevine.seed=N}. */
 class ClusterTest {
     static LongStream seeds() {
-        String given = System.getProperty("grapevine.seed");
-        return given == null ? LongStream.of(1, 2, 3) : LongStream.of(Long.parseLong(given));
+        return Seeds.of(3, 20);
     }
 
-    private static void assertNobodyFailed(TestCluster cluster) {
+    private static void assertNoFailures(TestCluster cluster) {
         for (Member member : cluster.members)
-            for (SerfEvent.MembersChanged changed : member.seen(SerfEvent.MembersChanged.class))
+            for (SerfEvent.MembersChanged changed : member.eventsOf(SerfEvent.MembersChanged.class))
                 assertThat(changed.change())
                         .as("%s: %s", member, changed)
                         .isNotEqualTo(SerfEvent.MemberEventType.FAILED);
@@ -41,7 +40,7 @@ class ClusterTest {
         assertThat(cluster.runUntil(30 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isBetween(0L, 20 * SECOND);
         cluster.run(60 * SECOND);
-        assertNobodyFailed(cluster);
+        assertNoFailures(cluster);
         assertThat(cluster.allSeeAlive(cluster.members)).isTrue();
     }
 
@@ -52,23 +51,23 @@ class ClusterTest {
         assertThat(cluster.runUntil(40 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isNotNegative();
         cluster.command(cluster.members.get(42), new SerfCommand.SendUserEvent("deploy", Bytes.utf8("v1"), true));
-        long took = cluster.runUntil(
+        long elapsed = cluster.runUntil(
                 10 * SECOND,
                 () -> cluster.members.stream()
                         .noneMatch(
-                                m -> m.seen(SerfEvent.UserEventReceived.class).isEmpty()));
-        assertThat(took).isBetween(0L, SECOND / 5);
-        cluster.run(35 * SECOND); // through full exchanges, which repeat events
-        int byExchange = 0;
+                                m -> m.eventsOf(SerfEvent.UserEventReceived.class).isEmpty()));
+        assertThat(elapsed).isBetween(0L, SECOND / 5);
+        cluster.run(35 * SECOND); // long enough for push/pulls, which resend events
+        int byPushPull = 0;
         for (Member member : cluster.members) {
-            List<SerfEvent.UserEventReceived> received = member.seen(SerfEvent.UserEventReceived.class);
+            List<SerfEvent.UserEventReceived> received = member.eventsOf(SerfEvent.UserEventReceived.class);
             assertThat(received).hasSize(1);
-            SerfEvent.UserEventReceived one = received.getFirst();
-            // A full exchange does not carry whether the event may be coalesced, and may overtake gossip by chance.
-            if (!one.coalesce()) byExchange++;
-            assertThat(one).isEqualTo(new SerfEvent.UserEventReceived(1, "deploy", Bytes.utf8("v1"), one.coalesce()));
+            SerfEvent.UserEventReceived event = received.getFirst();
+            // A push/pull does not carry the coalesce flag, and may happen to overtake gossip.
+            if (!event.coalesce()) byPushPull++;
+            assertThat(event).isEqualTo(new SerfEvent.UserEventReceived(1, "deploy", Bytes.utf8("v1"), event.coalesce()));
         }
-        assertThat(byExchange).isLessThan(5);
+        assertThat(byPushPull).isLessThan(5);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -79,11 +78,11 @@ class ClusterTest {
         cluster.run(10 * SECOND);
         Member dead = cluster.members.get(4);
         cluster.kill(dead);
-        long took = cluster.runUntil(
+        long elapsed = cluster.runUntil(
                 60 * SECOND, () -> cluster.up().stream().allMatch(m -> cluster.status(m, "n5") == MemberStatus.FAILED));
-        assertThat(took).isBetween(SECOND, 30 * SECOND);
+        assertThat(elapsed).isBetween(SECOND, 30 * SECOND);
         for (Member member : cluster.up()) {
-            SerfEvent.MemberChange failed = member.seen(SerfEvent.MembersChanged.class).stream()
+            SerfEvent.MemberChange failed = member.eventsOf(SerfEvent.MembersChanged.class).stream()
                     .filter(changed -> changed.change() == SerfEvent.MemberEventType.FAILED)
                     .findFirst()
                     .orElseThrow()
@@ -92,8 +91,8 @@ class ClusterTest {
             assertThat(failed.member().name()).isEqualTo("n5");
             assertThat(failed.evidence().source()).isNotEqualTo("n5");
         }
-        Member back = cluster.add(5);
-        cluster.join(back, cluster.members.get(0));
+        Member restarted = cluster.add(5);
+        cluster.join(restarted, cluster.members.get(0));
         assertThat(cluster.runUntil(30 * SECOND, () -> cluster.allSeeAlive(cluster.up())))
                 .isNotNegative();
     }
@@ -105,7 +104,7 @@ class ClusterTest {
         cluster.run(10 * SECOND);
         Member leaver = cluster.members.get(3);
         long id = cluster.command(leaver, new SerfCommand.Leave());
-        assertThat(cluster.runUntil(12 * SECOND, () -> leaver.answers.containsKey(id)))
+        assertThat(cluster.runUntil(12 * SECOND, () -> leaver.results.containsKey(id)))
                 .isBetween(SECOND, 11 * SECOND);
         cluster.kill(leaver);
         assertThat(cluster.runUntil(
@@ -113,10 +112,10 @@ class ClusterTest {
                         () -> cluster.up().stream().allMatch(m -> cluster.status(m, "n4") == MemberStatus.LEFT)))
                 .isNotNegative();
         cluster.run(60 * SECOND);
-        assertNobodyFailed(cluster);
-        // Back after a graceful leave: the others need two refutations, one in each layer.
-        Member back = cluster.add(4);
-        cluster.join(back, cluster.members.get(0));
+        assertNoFailures(cluster);
+        // Rejoining after a graceful leave takes two refutations, one in each layer.
+        Member restarted = cluster.add(4);
+        cluster.join(restarted, cluster.members.get(0));
         assertThat(cluster.runUntil(30 * SECOND, () -> cluster.allSeeAlive(cluster.up())))
                 .isNotNegative();
     }
@@ -135,13 +134,13 @@ class ClusterTest {
         cluster.heal();
         assertThat(cluster.runUntil(180 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isNotNegative();
-        // Gossip brings the other half what it missed, not one full exchange after the other.
+        // The other side gets the missed event by gossip, not by a chain of push/pulls.
         cluster.run(2 * SECOND);
         for (Member member : cluster.members)
-            assertThat(member.seen(SerfEvent.UserEventReceived.class)).hasSize(1);
+            assertThat(member.eventsOf(SerfEvent.UserEventReceived.class)).hasSize(1);
     }
 
-    /** Consul's agents speak protocol 4, with their records as tags. Members that join them have neither. */
+    /** Consul agents use protocol 4 and carry their metadata in tags; members that join them need neither. */
     @Test
     void membersOfAllProtocolsAreOneCluster() {
         TestCluster cluster = new TestCluster(8);
@@ -155,11 +154,11 @@ class ClusterTest {
         cluster.command(cluster.members.get(2), new SerfCommand.SendUserEvent("consul:event:deploy", null, false));
         cluster.run(SECOND);
         for (Member member : cluster.members)
-            assertThat(member.seen(SerfEvent.UserEventReceived.class)).hasSize(1);
+            assertThat(member.eventsOf(SerfEvent.UserEventReceived.class)).hasSize(1);
     }
 
     @Test
-    void halvesThatHaveForgottenEachOtherBecomeOneAgain() {
+    void sidesThatReapedEachOtherMergeAgain() {
         TestCluster cluster = new TestCluster(6);
         for (int i = 1; i <= 8; i++)
             cluster.add(TestCluster.settings("n" + i, TestCluster.address(i))
@@ -170,7 +169,7 @@ class ClusterTest {
         cluster.run(300 * SECOND);
         for (Member member : cluster.members) assertThat(cluster.view(member)).hasSize(4);
         cluster.heal();
-        // Each tries every five minutes to reach the members that it has forgotten.
+        // On average, each node tries a reaped member every five minutes.
         assertThat(cluster.runUntil(900 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isNotNegative();
     }
@@ -182,10 +181,10 @@ class ClusterTest {
         Member waits = cluster.add(TestCluster.settings("n1", TestCluster.address(2)));
         cluster.join(waits, stays);
         cluster.run(30 * SECOND);
-        assertThat(stays.seen(SerfEvent.ConflictResolved.class))
+        assertThat(stays.eventsOf(SerfEvent.ConflictResolved.class))
                 .isNotEmpty()
                 .allMatch(SerfEvent.ConflictResolved::kept);
-        assertThat(waits.seen(SerfEvent.WaitingForName.class)).isNotEmpty();
+        assertThat(waits.eventsOf(SerfEvent.WaitingForName.class)).isNotEmpty();
     }
 
     @Test
@@ -196,11 +195,11 @@ class ClusterTest {
         Member alone = cluster.members.get(0);
         cluster.partition(member -> member == alone);
         cluster.run(300 * SECOND);
-        assertThat(alone.seen(SerfEvent.Isolated.class)).isNotEmpty();
+        assertThat(alone.eventsOf(SerfEvent.Isolated.class)).isNotEmpty();
         cluster.heal();
         assertThat(cluster.runUntil(60 * SECOND, () -> cluster.allSeeAlive(cluster.members)))
                 .isNotNegative();
-        assertThat(alone.seen(SerfEvent.Reconnected.class)).hasSize(1);
+        assertThat(alone.eventsOf(SerfEvent.Reconnected.class)).hasSize(1);
     }
 
     @Test
@@ -212,27 +211,27 @@ class ClusterTest {
         }
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
-        Member asker = cluster.members.get(0);
+        Member sender = cluster.members.get(0);
         long id = cluster.command(
-                asker, new SerfCommand.Query("load", null, List.of(), Map.of("role", "^w.b$"), true, 2, 3 * SECOND));
-        QueryKey key = ((SerfCommand.QueryStarted) java.util.Objects.requireNonNull(asker.answers.get(id))).key();
+                sender, new SerfCommand.Query("load", null, List.of(), Map.of("role", "^w.b$"), true, 2, 3 * SECOND));
+        QueryKey key = ((SerfCommand.QueryStarted) java.util.Objects.requireNonNull(sender.results.get(id))).key();
         cluster.run(SECOND);
         for (Member member : cluster.members) {
-            boolean meant = cluster.members.indexOf(member) % 2 == 1;
-            assertThat(member.seen(SerfEvent.QueryReceived.class)).hasSize(meant ? 1 : 0);
-            if (!meant) continue;
+            boolean selected = cluster.members.indexOf(member) % 2 == 1;
+            assertThat(member.eventsOf(SerfEvent.QueryReceived.class)).hasSize(selected ? 1 : 0);
+            if (!selected) continue;
             cluster.command(member, new SerfCommand.Respond(key, Bytes.utf8(member.name)));
             long again = cluster.command(member, new SerfCommand.Respond(key, Bytes.utf8("twice")));
-            assertThat(member.refusals.get(again)).isEqualTo("failed to respond to key query: response already sent");
+            assertThat(member.rejections.get(again)).isEqualTo("failed to respond to key query: response already sent");
         }
         cluster.run(4 * SECOND);
-        assertThat(asker.seen(SerfEvent.QueryAcked.class))
+        assertThat(sender.eventsOf(SerfEvent.QueryAcked.class))
                 .extracting(SerfEvent.QueryAcked::from)
                 .containsExactlyInAnyOrder("n2", "n4", "n6", "n8");
-        assertThat(asker.seen(SerfEvent.QueryResponseReceived.class))
+        assertThat(sender.eventsOf(SerfEvent.QueryResponseReceived.class))
                 .extracting(SerfEvent.QueryResponseReceived::from)
                 .containsExactlyInAnyOrder("n2", "n4", "n6", "n8");
-        assertThat(asker.events.get(asker.events.size() - 1)).isEqualTo(new SerfEvent.QueryDone(key));
+        assertThat(sender.events.get(sender.events.size() - 1)).isEqualTo(new SerfEvent.QueryDone(key));
     }
 
     @Test
@@ -252,18 +251,18 @@ class ClusterTest {
                     cluster.members.get(step), new SerfCommand.SendUserEvent("during", Bytes.utf8("" + step), false));
             long id = cluster.command(operator, steps.get(step));
             cluster.run(7 * SECOND);
-            SerfCommand.KeyResult result = (SerfCommand.KeyResult) operator.answers.get(id);
+            SerfCommand.KeyResult result = (SerfCommand.KeyResult) operator.results.get(id);
             assertThat(result).isNotNull();
             assertThat(result.error()).isNull();
             assertThat(result.numResp()).isEqualTo(10);
         }
         long id = cluster.command(operator, new SerfCommand.ListKeys());
         cluster.run(7 * SECOND);
-        assertThat(((SerfCommand.KeyResult) java.util.Objects.requireNonNull(operator.answers.get(id))).keys())
+        assertThat(((SerfCommand.KeyResult) java.util.Objects.requireNonNull(operator.results.get(id))).keys())
                 .containsExactly(Map.entry("AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=", 10));
         for (Member member : cluster.members)
-            assertThat(member.seen(SerfEvent.UserEventReceived.class)).hasSize(3);
-        assertNobodyFailed(cluster);
+            assertThat(member.eventsOf(SerfEvent.UserEventReceived.class)).hasSize(3);
+        assertNoFailures(cluster);
     }
 
     @Test
@@ -274,14 +273,14 @@ class ClusterTest {
             cluster.add(TestCluster.settings("n" + i, TestCluster.address(i)).keys(List.of(first)));
         for (Member member : cluster.members) cluster.join(member, cluster.members.get(0));
         cluster.run(10 * SECOND);
-        Member deaf = cluster.members.get(4);
-        deaf.side = 1;
+        Member partitioned = cluster.members.get(4);
+        partitioned.side = 1;
         Member operator = cluster.members.get(7);
         long id = cluster.command(operator, new SerfCommand.InstallKey(Bytes.hex("101112131415161718191a1b1c1d1e1f")));
-        cluster.run(1500 * TestCluster.MILLI); // gossip is over by then
-        deaf.side = 0;
+        cluster.run(1500 * TestCluster.MILLI); // gossip has finished by then
+        partitioned.side = 0;
         cluster.run(SECOND);
-        assertThat(operator.answers.get(id))
+        assertThat(operator.results.get(id))
                 .isInstanceOfSatisfying(
                         SerfCommand.KeyResult.class,
                         result -> assertThat(result.numResp()).isEqualTo(10));
@@ -298,7 +297,7 @@ class ClusterTest {
         cluster.command(cluster.members.get(2), new SerfCommand.SendUserEvent("large", large, false));
         cluster.run(2 * SECOND);
         for (Member member : cluster.members)
-            assertThat(member.seen(SerfEvent.UserEventReceived.class)).hasSize(1);
+            assertThat(member.eventsOf(SerfEvent.UserEventReceived.class)).hasSize(1);
     }
 
     @Test
@@ -312,7 +311,7 @@ class ClusterTest {
     }
 
     @Test
-    void theOnlyOtherNodeObjectsToBeingForcedOut() {
+    void theOnlyPeerRefutesAForceLeave() {
         TestCluster cluster = new TestCluster(20);
         cluster.grow(2);
         cluster.run(SECOND);
@@ -331,10 +330,10 @@ class ClusterTest {
         assertThat(cluster.status(cluster.members.get(0), "n4")).isEqualTo(MemberStatus.FAILED);
         long id = cluster.command(cluster.members.get(0), new SerfCommand.ForceLeave("n4", true));
         cluster.run(10 * SECOND);
-        assertThat(cluster.members.get(0).answers.get(id)).isEqualTo(SerfCommand.Done.DONE);
+        assertThat(cluster.members.get(0).results.get(id)).isEqualTo(SerfCommand.Done.DONE);
         for (Member member : cluster.up())
             assertThat(cluster.status(member, "n4")).isEqualTo(MemberStatus.NONE);
-        cluster.run(60 * SECOND); // and no full exchange brings it back
+        cluster.run(60 * SECOND); // no push/pull brings it back
         for (Member member : cluster.up())
             assertThat(cluster.status(member, "n4")).isEqualTo(MemberStatus.NONE);
     }
@@ -342,14 +341,15 @@ class ClusterTest {
     @ParameterizedTest(name = "{0} nodes, -Dgrapevine.seed from {1}")
     @CsvSource({"7, 1, 150", "20, 1001, 60"})
     void allNodesAreKnownWhenManyJoin(int nodes, long firstSeed, int seeds) {
-        for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
+        int count = Boolean.getBoolean("grapevine.nightly") ? seeds : seeds / 5;
+        for (long seed = firstSeed; seed < firstSeed + count; seed++) {
             TestCluster cluster = new TestCluster(seed);
             for (int i = 1; i <= nodes; i++) cluster.add(i);
             for (Member member : cluster.members.subList(1, nodes)) {
                 cluster.run(cluster.random.nextLong(50 * TestCluster.MILLI));
                 cluster.join(member, cluster.members.get(0));
             }
-            // Gossip alone: the first full exchanges come later.
+            // Gossip only: the first periodic push/pulls come later.
             cluster.run(SECOND);
             for (Member viewer : cluster.members)
                 assertThat(cluster.view(viewer)).as("seed %d, %s", seed, viewer).hasSize(nodes);
@@ -357,7 +357,7 @@ class ClusterTest {
     }
 
     @Test
-    void aSecondHolderOfANameStepsBackUntilItIsFree() {
+    void theLoserOfANameConflictWaitsUntilTheNameIsFree() {
         TestCluster cluster = new TestCluster(29);
         cluster.grow(6);
         cluster.run(10 * SECOND);
@@ -365,7 +365,7 @@ class ClusterTest {
         Member second = cluster.add(TestCluster.settings("n3", elsewhere));
         cluster.join(second, cluster.members.get(0));
         cluster.run(20 * SECOND);
-        assertThat(second.seen(SerfEvent.WaitingForName.class)).isNotEmpty();
+        assertThat(second.eventsOf(SerfEvent.WaitingForName.class)).isNotEmpty();
         Member first = cluster.members.get(2);
         assertThat(cluster.status(cluster.members.get(0), "n3")).isEqualTo(MemberStatus.ALIVE);
         cluster.kill(first);
@@ -375,7 +375,7 @@ class ClusterTest {
                                 .allMatch(
                                         viewer -> NodeAddress.of(elsewhere).equals(addressOf(cluster, viewer, "n3")))))
                 .isNotNegative();
-        assertThat(second.seen(SerfEvent.NameRegained.class)).isNotEmpty();
+        assertThat(second.eventsOf(SerfEvent.NameRegained.class)).isNotEmpty();
         assertThat(cluster.runUntil(60 * SECOND, () -> cluster.allSeeAlive(cluster.up())))
                 .isNotNegative();
     }
@@ -390,13 +390,13 @@ class ClusterTest {
         TestCluster cluster = new TestCluster(31);
         cluster.grow(5);
         cluster.run(10 * SECOND);
-        Member sleeper = cluster.members.get(1);
-        cluster.partition(member -> member == sleeper);
-        cluster.run(3 * SECOND); // as if stopped: it neither sends nor receives
+        Member paused = cluster.members.get(1);
+        cluster.partition(member -> member == paused);
+        cluster.run(3 * SECOND); // like SIGSTOP: it neither sends nor receives
         cluster.heal();
-        cluster.give(sleeper, new Input.Paused(3 * SECOND));
+        cluster.handle(paused, new Input.Paused(3 * SECOND));
         cluster.run(60 * SECOND);
-        assertNobodyFailed(cluster);
+        assertNoFailures(cluster);
     }
 
     @Test

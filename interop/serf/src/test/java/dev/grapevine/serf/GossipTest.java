@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
 
-/** The receivers of gossip, and how often a message is sent. */
+/** Tests the choice of gossip targets and the retransmit limits. */
 class GossipTest {
     private static Node node(int index) {
         return new Node(
@@ -25,26 +25,26 @@ class GossipTest {
 
     @Test
     void gossipReachesEveryNodeOnceBeforeAnyNodeTwice() {
-        RoundRobin turns =
+        RoundRobin order =
                 new RoundRobin(RandomGeneratorFactory.of("L64X128MixRandom").create(1));
         Node gone = node(0);
-        turns.add(gone);
-        for (int i = 1; i < 10; i++) turns.add(node(i));
+        order.add(gone);
+        for (int i = 1; i < 10; i++) order.add(node(i));
         for (int round = 0; round < 20; round++) {
             Set<Node> receivers = new LinkedHashSet<>();
-            for (int i = 0; i < 5; i++) receivers.addAll(turns.next(2, node -> true));
+            for (int i = 0; i < 5; i++) receivers.addAll(order.next(2, node -> true));
             assertThat(receivers).hasSize(10);
         }
-        Set<Node> receivers = new LinkedHashSet<>(turns.next(4, node -> true));
+        Set<Node> receivers = new LinkedHashSet<>(order.next(4, node -> true));
         Node late = node(10);
-        turns.add(late);
-        receivers.addAll(turns.next(7, node -> true));
+        order.add(late);
+        receivers.addAll(order.next(7, node -> true));
         assertThat(receivers).hasSize(11);
-        turns.removeAll(Set.of(gone));
+        order.removeAll(Set.of(gone));
         for (int i = 0; i < 10; i++)
-            assertThat(turns.next(3, node -> true)).hasSize(3).doesNotContain(gone);
-        assertThat(turns.next(3, node -> node == late)).containsExactly(late);
-        assertThat(turns.next(3, node -> false)).isEmpty();
+            assertThat(order.next(3, node -> true)).hasSize(3).doesNotContain(gone);
+        assertThat(order.next(3, node -> node == late)).containsExactly(late);
+        assertThat(order.next(3, node -> false)).isEmpty();
     }
 
     @Test
@@ -71,7 +71,7 @@ class GossipTest {
         List<Bytes> taken = new ArrayList<>();
         queue.peek(2, 100, taken);
         queue.take(2, "n1", 2, 100, taken);
-        assertThat(taken).hasSize(2); // the accusation replaced the older message, and the accused must receive it
+        assertThat(taken).hasSize(2); // the suspect message replaced the alive message, and the suspect must receive it
         assertThat(queue.size()).isZero();
         queue.add(Bytes.of(new byte[] {Message.ALIVE, 1}), "n1", null);
         queue.take(2, "n1", 2, 100, taken);

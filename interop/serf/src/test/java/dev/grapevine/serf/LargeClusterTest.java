@@ -28,9 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * One life of a large encrypted cluster: joining under loss, churn, key rotation under load, a partition and its heal,
- * with invariants that hold after every effect. 100 nodes; {@code -Dserf.nodes=1000} for more,
- * {@code -Dgrapevine.seed=N} for one seed.
+ * Runs a large encrypted cluster through joins under loss, churn, key rotation under load, and a partition, checking
+ * invariants after every effect. 100 nodes by default; set {@code -Dserf.nodes=1000} for more.
  */
 class LargeClusterTest {
     private static final int NODES = Integer.getInteger("serf.nodes", 100);
@@ -38,23 +37,22 @@ class LargeClusterTest {
     private static final Bytes SECOND = Bytes.hex("000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f");
 
     private Simulation sim = Simulation.of(0);
-    private Watch watch = new Watch();
+    private InvariantChecker checker = new InvariantChecker();
 
     static LongStream seeds() {
-        Long given = Long.getLong("grapevine.seed");
-        return LongStream.of(given == null ? 1 : given);
+        return Seeds.of(1, 3);
     }
 
-    /** Receives the events of all applications, and checks them at once. */
-    private static final class Watch implements Observer {
-        /** Members that may rightly be reported failed at present, by name. */
+    /** Checks the invariants on every published event. */
+    private static final class InvariantChecker implements Observer {
+        /** Members that may currently be reported as failed. */
         final Set<String> mayFail = new TreeSet<>();
-        /** The nodes that received each user event, once each. */
+        /** The nodes that received each user event. */
         final Map<String, Set<String>> receivers = new TreeMap<>();
-        /** The last known clock of each node: Lamport times never go back until a restart. */
+        /** The last Lamport time per node and event, which must not decrease before a restart. */
         final Map<String, Long> clocks = new HashMap<>();
 
-        final List<String> breaches = new ArrayList<>();
+        final List<String> violations = new ArrayList<>();
 
         @Override
         public void performing(long atNanos, Host host, Effect effect) {
@@ -62,24 +60,24 @@ class LargeClusterTest {
             String self = "n" + host.index();
             if (event instanceof SerfEvent.MembersChanged(SerfEvent.MemberEventType change, var members)
                     && change == SerfEvent.MemberEventType.FAILED)
-                for (SerfEvent.MemberChange each : members)
-                    if (!mayFail.contains(each.member().name()) && !mayFail.contains(self))
-                        breaches.add(atNanos / 1_000_000 + " ms: " + self + " calls "
-                                + each.member().name() + " failed: " + each.evidence());
+                for (SerfEvent.MemberChange entry : members)
+                    if (!mayFail.contains(entry.member().name()) && !mayFail.contains(self))
+                        violations.add(atNanos / 1_000_000 + " ms: " + self + " reports "
+                                + entry.member().name() + " failed: " + entry.evidence());
             if (event instanceof SerfEvent.UserEventReceived user) {
                 if (!receivers
                         .computeIfAbsent(user.name(), name -> new TreeSet<>())
-                        .add(self)) breaches.add(self + " heard " + user.name() + " twice");
+                        .add(self)) violations.add(self + " received " + user.name() + " twice");
                 Long before = clocks.put(self + " " + user.name(), user.lTime());
-                if (before != null && before > user.lTime()) breaches.add(self + ": a clock went back");
+                if (before != null && before > user.lTime()) violations.add(self + ": a clock went back");
             }
         }
     }
 
     private void grow(long seed) {
         sim = Simulation.of(seed);
-        watch = new Watch();
-        sim.observe(watch);
+        checker = new InvariantChecker();
+        sim.observe(checker);
         sim.network()
                 .link(Link.LAN.latency(new Latency.LogNormal(1_000_000, 0.5)).loss(0.01));
         for (int i = 0; i < NODES; i++)
@@ -96,13 +94,13 @@ class LargeClusterTest {
         sim.command(host, new SerfCommand.Join(List.of(to.address().toString()), false));
     }
 
-    /** The members that {@code host} sees in this status, sorted. */
+    /** Returns the sorted names of the members that {@code host} sees in this status. */
     private Set<String> seen(Host host, MemberStatus status) {
         Reply reply = sim.command(host, new SerfCommand.Members());
         sim.runFor(Duration.ofNanos(1));
         Set<String> names = new TreeSet<>();
-        for (Object each : (List<?>) reply.result())
-            if (each instanceof SerfMember member && member.status() == status) names.add(member.name());
+        for (Object element : (List<?>) reply.result())
+            if (element instanceof SerfMember member && member.status() == status) names.add(member.name());
         return names;
     }
 
@@ -112,7 +110,7 @@ class LargeClusterTest {
         return names;
     }
 
-    /** Whether each of {@code viewers} sees exactly {@code alive} alive. */
+    /** Returns whether every viewer sees exactly the members in {@code alive} as alive. */
     private boolean agreed(List<Host> viewers, Set<String> alive) {
         for (Host viewer : viewers) if (!seen(viewer, MemberStatus.ALIVE).equals(alive)) return false;
         return true;
@@ -126,7 +124,7 @@ class LargeClusterTest {
                 fail("%s within %s; of those who disagree: %s", what, limit, missing(viewers, expected));
             sim.runFor(Duration.ofSeconds(1));
         }
-        assertThat(watch.breaches).as(what).isEmpty();
+        assertThat(checker.violations).as(what).isEmpty();
     }
 
     private String missing(List<Host> viewers, Set<String> expected) {
@@ -154,17 +152,17 @@ class LargeClusterTest {
         Set<String> expected = names(by);
         boolean all = sim.runUntil(
                 () -> {
-                    Set<String> receivers = watch.receivers.getOrDefault(event, Set.of());
+                    Set<String> receivers = checker.receivers.getOrDefault(event, Set.of());
                     return receivers.size() >= expected.size()
-                            && receivers.containsAll(expected); // asked after every event
+                            && receivers.containsAll(expected); // the size check keeps this cheap; it runs after every event
                 },
                 limit);
-        Set<String> deaf = new TreeSet<>(expected);
-        deaf.removeAll(watch.receivers.getOrDefault(event, Set.of()));
+        Set<String> missed = new TreeSet<>(expected);
+        missed.removeAll(checker.receivers.getOrDefault(event, Set.of()));
         assertThat(all)
-                .as("%s is heard by all within %s; not by %s", event, limit, deaf)
+                .as("%s is received by all within %s; not by %s", event, limit, missed)
                 .isTrue();
-        assertThat(watch.breaches).as(event).isEmpty();
+        assertThat(checker.violations).as(event).isEmpty();
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -172,7 +170,7 @@ class LargeClusterTest {
     void aLargeClusterSurvivesLossChurnRotationAndPartition(long seed) {
         grow(seed);
         List<Host> all = List.copyOf(sim.hosts());
-        awaitAgreed("everybody joined", all, all, Duration.ofSeconds(60));
+        awaitAgreed("all nodes joined", all, all, Duration.ofSeconds(60));
         sendEvent(all.get(NODES / 3), "under-loss");
         awaitReceived("under-loss", all, Duration.ofSeconds(10));
 
@@ -185,27 +183,27 @@ class LargeClusterTest {
         assertThat(((SerfStats) stats.result()).members()).isEqualTo(NODES);
         Reply quiet = sim.command(all.getFirst(), new SerfCommand.Stats());
         sim.runFor(Duration.ofMillis(1));
-        SerfStats calm = (SerfStats) quiet.result();
-        assertThat(calm.intentQueue() + calm.eventQueue() + calm.queryQueue()).isZero();
-        assertThat(calm.metrics().get("member_queue")).isZero();
-        assertThat(watch.breaches).isEmpty();
+        SerfStats idleStats = (SerfStats) quiet.result();
+        assertThat(idleStats.intentQueue() + idleStats.eventQueue() + idleStats.queryQueue()).isZero();
+        assertThat(idleStats.metrics().get("member_queue")).isZero();
+        assertThat(checker.violations).isEmpty();
     }
 
-    /** A twentieth crashes, a twentieth leaves; then all of them come back under their names. */
+    /** Crashes 5% of the nodes and lets another 5% leave, then restarts them all under their old names. */
     private void churn(List<Host> all) {
-        int some = NODES / 20;
-        List<Host> crashing = all.subList(1, 1 + some);
-        List<Host> leaving = all.subList(1 + some, 1 + 2 * some);
+        int count = NODES / 20;
+        List<Host> crashing = all.subList(1, 1 + count);
+        List<Host> leaving = all.subList(1 + count, 1 + 2 * count);
         List<Host> staying = new ArrayList<>(all);
         staying.removeAll(crashing);
         staying.removeAll(leaving);
-        watch.mayFail.addAll(names(crashing));
+        checker.mayFail.addAll(names(crashing));
         crashing.forEach(sim::crash);
         for (Host host : leaving) sim.command(host, new SerfCommand.Leave());
         sim.runFor(Duration.ofSeconds(15));
-        // These nodes are switched off. Their departure was announced, so no member may report a failure.
+        // These nodes left gracefully, so stopping them must not be reported as a failure.
         leaving.forEach(sim::crash);
-        awaitAgreed("the crashed are seen", staying, staying, Duration.ofSeconds(120));
+        awaitAgreed("the crashes are detected", staying, staying, Duration.ofSeconds(120));
         for (Host viewer : List.of(staying.getFirst(), staying.getLast())) {
             assertThat(seen(viewer, MemberStatus.FAILED)).isEqualTo(names(crashing));
             assertThat(seen(viewer, MemberStatus.LEFT)).isEqualTo(names(leaving));
@@ -213,16 +211,16 @@ class LargeClusterTest {
         List<Host> returning = new ArrayList<>(crashing);
         returning.addAll(leaving);
         for (Host host : returning) {
-            // A restarted node has forgotten the events that it received before, and receives them again.
-            watch.receivers.values().forEach(by -> by.remove("n" + host.index()));
+            // A restarted node has lost its event buffer and receives old events again.
+            checker.receivers.values().forEach(by -> by.remove("n" + host.index()));
             sim.restart(host);
             join(host, all.getFirst());
         }
-        awaitAgreed("everybody is back", all, all, Duration.ofSeconds(60));
-        watch.mayFail.clear();
+        awaitAgreed("all nodes rejoined", all, all, Duration.ofSeconds(60));
+        checker.mayFail.clear();
     }
 
-    /** Changes the key while events go on. No member is lost, and every event arrives. */
+    /** Rotates the key while events are sent. No member may fail, and every event must arrive. */
     private void rotate(List<Host> all) {
         sim.network().link(Link.LAN.latency(new Latency.LogNormal(1_000_000, 0.5)));
         Host operator = all.get(NODES / 2);
@@ -244,10 +242,10 @@ class LargeClusterTest {
         assertThat(agreed(all, names(all))).isTrue();
     }
 
-    /** Cuts off half of the nodes for more than a minute. Both halves go on, and merge again by themselves. */
+    /** Partitions the cluster in half for over a minute. Both sides keep running and must merge again on their own. */
     private void partition(List<Host> all) {
         Cut halves = Cut.parts(NODES, 2);
-        watch.mayFail.addAll(names(all));
+        checker.mayFail.addAll(names(all));
         sim.network().cut(halves);
         sendEvent(all.get(0), "from-one-side");
         sim.runFor(Duration.ofSeconds(60));
@@ -255,11 +253,10 @@ class LargeClusterTest {
         sim.runFor(Duration.ofSeconds(20));
         assertThat(seen(all.getFirst(), MemberStatus.ALIVE).size()).isLessThan(NODES);
         sim.network().heal(halves);
-        // Gossip reaches nearly all nodes at once. The others learn the changes in the full exchange that follows such
-        // a rush.
+        // Gossip reaches nearly all nodes at once; the rest catch up in the push/pull that follows high churn.
         awaitAgreed("one cluster again", all, all, Duration.ofSeconds(60));
         awaitReceived("from-one-side", all, Duration.ofSeconds(60));
         awaitReceived("from-another-side", all, Duration.ofSeconds(60));
-        watch.mayFail.clear();
+        checker.mayFail.clear();
     }
 }

@@ -43,7 +43,7 @@ class Re2Test {
         "\\p{Lo}, 語, true",
         "\\101, A, true",
     })
-    void findsAsTheReferenceDoes(String expression, String text, boolean found) {
+    void findsLikeGo(String expression, String text, boolean found) {
         assertThat(new Re2(expression).find(text)).isEqualTo(found);
     }
 
@@ -65,7 +65,7 @@ class Re2Test {
                 "(?i-)a",
                 "\\p{Nowhere}"
             })
-    void expressionsThatRe2RefusesAreRefused(String expression) {
+    void rejectsInvalidExpressions(String expression) {
         assertThatThrownBy(() -> new Re2(expression)).isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -95,8 +95,8 @@ class Re2Test {
 
     @Test
     void nothingTakesExponentialTime() {
-        Re2 evil = new Re2("(a|a)*(a|aa)*(a*)*b");
-        boolean found = assertTimeoutPreemptively(Duration.ofSeconds(10), () -> evil.find("a".repeat(5000)));
+        Re2 pathological = new Re2("(a|a)*(a|aa)*(a*)*b");
+        boolean found = assertTimeoutPreemptively(Duration.ofSeconds(10), () -> pathological.find("a".repeat(5000)));
         assertThat(found).isFalse();
         for (String huge : new String[] {"((a{1000}){1000}){1000}", "((((){1000}){1000}){1000}){1000}"})
             assertThatThrownBy(() -> new Re2(huge)).isInstanceOf(IllegalArgumentException.class);
@@ -104,13 +104,13 @@ class Re2Test {
 
     @ParameterizedTest(name = "{0}, {1} times")
     @CsvSource({"(, 1000", "(a?){1000}, 9", "(a?){1000}, 90", "(a{0|1000}), 80", "(?:a*)*, 140", "x, 100000"})
-    void hostileExpressionsAreMatchedOrRefusedSoon(String part, int times) {
+    void pathologicalExpressionsAreMatchedOrRejectedQuickly(String part, int times) {
         String text = "a".repeat(512);
         assertTimeoutPreemptively(Duration.ofSeconds(10), () -> {
             try {
                 new Re2(part.replace('|', ',').repeat(times) + "b").find(text);
-            } catch (IllegalArgumentException refused) {
-                assertThat(refused).hasMessageStartingWith("error parsing regexp: ");
+            } catch (IllegalArgumentException e) {
+                assertThat(e).hasMessageStartingWith("error parsing regexp: ");
             }
         });
     }

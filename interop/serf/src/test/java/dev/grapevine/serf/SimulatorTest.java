@@ -22,14 +22,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The same machine in the simulator, with faults that the small driver does not have. */
+/** Runs the machine in the simulator, which injects faults that {@link TestCluster} does not. */
 class SimulatorTest {
     static LongStream seeds() {
-        Long given = Long.getLong("grapevine.seed");
-        return given == null ? LongStream.of(1, 2) : LongStream.of(given);
+        return Seeds.of(2, 20);
     }
 
-    /** Encrypted, since a flipped bit in plain text may well make another valid message. */
+    /** Uses encryption, since a flipped bit in plaintext may produce another valid message. */
     private static Simulation cluster(int count, long seed) {
         Simulation sim = Simulation.of(seed);
         Bytes key = Bytes.hex("000102030405060708090a0b0c0d0e0f");
@@ -65,9 +64,7 @@ class SimulatorTest {
         return true;
     }
 
-    /**
-     * How long until all see {@code count} alive, in steps of half a second; -1 if it takes longer than {@code limit}.
-     */
+    /** Returns the seconds until every node sees {@code count} members alive, or -1 after {@code limit}. */
     private static long secondsUntilAllSee(Simulation sim, int count, Duration limit) {
         long start = sim.nowNanos();
         while (sim.nowNanos() - start < limit.toNanos()) {
@@ -77,7 +74,7 @@ class SimulatorTest {
         return -1;
     }
 
-    private static Simulation stormy(long seed) {
+    private static Simulation runWithFaults(long seed) {
         Simulation sim = cluster(20, seed);
         sim.network()
                 .link(Link.LAN
@@ -105,14 +102,14 @@ class SimulatorTest {
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void afterManyFaultsAllNodesAreAliveAgain(long seed) {
-        Simulation sim = stormy(seed);
+        Simulation sim = runWithFaults(seed);
         assertThat(secondsUntilAllSee(sim, 20, Duration.ofSeconds(240))).isNotNegative();
     }
 
     @Test
     void theSameSeedIsTheSameRun() {
-        assertThat(stormy(3).traceHash()).isEqualTo(stormy(3).traceHash());
-        assertThat(stormy(3).traceHash()).isNotEqualTo(stormy(4).traceHash());
+        assertThat(runWithFaults(3).traceHash()).isEqualTo(runWithFaults(3).traceHash());
+        assertThat(runWithFaults(3).traceHash()).isNotEqualTo(runWithFaults(4).traceHash());
     }
 
     @Test

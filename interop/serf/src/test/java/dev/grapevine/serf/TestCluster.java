@@ -19,8 +19,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Serf machines in virtual time. Links carry the encoded bytes with latency, loss and cuts; streams are ordered
- * and complete until they are cut. The seed decides the whole run.
+ * Runs Serf machines in virtual time. Packets carry the encoded bytes and are subject to latency, loss and partitions;
+ * streams are ordered and reliable until partitioned. The seed determines the whole run.
  */
 final class TestCluster {
     static final long MILLI = 1_000_000L;
@@ -31,10 +31,10 @@ final class TestCluster {
         final String name;
         final Address address;
         final SerfMachine machine;
-        final long bornNanos;
+        final long startNanos;
         final List<SerfEvent> events = new ArrayList<>();
-        final Map<Long, Object> answers = new LinkedHashMap<>();
-        final Map<Long, String> refusals = new LinkedHashMap<>();
+        final Map<Long, Object> results = new LinkedHashMap<>();
+        final Map<Long, String> rejections = new LinkedHashMap<>();
         boolean up = true;
         int side;
         long wakeNanos = Long.MAX_VALUE;
@@ -42,14 +42,14 @@ final class TestCluster {
         long bytes;
         long lastCommand;
 
-        Member(String name, Address address, SerfMachine machine, long bornNanos) {
+        Member(String name, Address address, SerfMachine machine, long startNanos) {
             this.name = name;
             this.address = address;
             this.machine = machine;
-            this.bornNanos = bornNanos;
+            this.startNanos = startNanos;
         }
 
-        <T extends SerfEvent> List<T> seen(Class<T> type) {
+        <T extends SerfEvent> List<T> eventsOf(Class<T> type) {
             return events.stream().filter(type::isInstance).map(type::cast).toList();
         }
 
@@ -59,22 +59,22 @@ final class TestCluster {
         }
     }
 
-    private record Due(long atNanos, long order, Runnable run) implements Comparable<Due> {
+    private record ScheduledTask(long atNanos, long order, Runnable run) implements Comparable<ScheduledTask> {
         @Override
-        public int compareTo(Due other) {
+        public int compareTo(ScheduledTask other) {
             int byTime = Long.compare(atNanos, other.atNanos);
             return byTime == 0 ? Long.compare(order, other.order) : byTime;
         }
     }
 
     /** One end of a stream. */
-    private record End(Member member, long stream) {}
+    private record StreamEnd(Member member, long stream) {}
 
     final List<Member> members = new ArrayList<>();
     final RandomGenerator random;
-    private final PriorityQueue<Due> agenda = new PriorityQueue<>();
+    private final PriorityQueue<ScheduledTask> queue = new PriorityQueue<>();
     private final Map<Address, Member> listeners = new LinkedHashMap<>();
-    private final Map<End, End> streams = new LinkedHashMap<>();
+    private final Map<StreamEnd, StreamEnd> streams = new LinkedHashMap<>();
     private final Effects effects = new Effects();
     private long nowNanos;
     private long order;
@@ -108,33 +108,33 @@ final class TestCluster {
                 settings.name(), settings.address().address(), new SerfMachine(settings, generator), nowNanos);
         members.add(member);
         listeners.put(member.address, member);
-        give(member, new Input.WallClock(0));
+        handle(member, new Input.WallClock(0));
         return member;
     }
 
-    /** Adds {@code count} nodes that join through the first one, and gives them time to know each other. */
+    /** Adds {@code count} nodes and joins them through the first one. */
     void grow(int count) {
         for (int i = 0; i < count; i++) add(members.size() + 1);
         for (Member member : members.subList(1, members.size())) join(member, members.get(0));
     }
 
-    void join(Member who, Member to) {
-        command(who, new SerfCommand.Join(List.of(to.address.toString()), false));
+    void join(Member member, Member to) {
+        command(member, new SerfCommand.Join(List.of(to.address.toString()), false));
     }
 
     long command(Member member, SerfCommand command) {
         long id = ++member.lastCommand;
-        give(member, new Input.CommandReceived(id, command));
+        handle(member, new Input.CommandReceived(id, command));
         return id;
     }
 
-    /** Kills a member as kill -9 does. The other members receive nothing. */
+    /** Kills a member like kill -9, without a graceful leave. */
     void kill(Member member) {
         member.up = false;
         listeners.remove(member.address, member);
         streams.entrySet().removeIf(entry -> {
             if (entry.getKey().member != member) return false;
-            End other = entry.getValue();
+            StreamEnd other = entry.getValue();
             at(nowNanos + MILLI, () -> closed(other, CloseReason.RESET));
             return true;
         });
@@ -149,22 +149,22 @@ final class TestCluster {
     }
 
     private void at(long atNanos, Runnable run) {
-        agenda.add(new Due(atNanos, order++, run));
+        queue.add(new ScheduledTask(atNanos, order++, run));
     }
 
     void run(long nanos) {
         long until = nowNanos + nanos;
         while (true) {
-            Due due = agenda.peek();
+            ScheduledTask due = queue.peek();
             if (due == null || due.atNanos > until) break;
-            agenda.poll();
+            queue.poll();
             nowNanos = due.atNanos;
             due.run.run();
         }
         nowNanos = until;
     }
 
-    /** Runs until {@code done}, checked every 100 ms. Returns how long it took, or -1 after {@code nanos}. */
+    /** Runs until {@code done}, checked every 100 ms. Returns the elapsed time, or -1 after {@code nanos}. */
     long runUntil(long nanos, java.util.function.BooleanSupplier done) {
         long start = nowNanos;
         while (nowNanos - start < nanos) {
@@ -178,11 +178,11 @@ final class TestCluster {
         return 200_000L + random.nextLong(MILLI);
     }
 
-    void give(Member member, Input input) {
+    void handle(Member member, Input input) {
         if (!member.up) return;
-        member.machine.handle(input, nowNanos - member.bornNanos, effects);
-        List<Effect> todo = new ArrayList<>(effects.list());
-        for (Effect effect : todo) perform(member, effect);
+        member.machine.handle(input, nowNanos - member.startNanos, effects);
+        List<Effect> pending = new ArrayList<>(effects.list());
+        for (Effect effect : pending) perform(member, effect);
         effects.clear();
         wake(member);
     }
@@ -190,13 +190,13 @@ final class TestCluster {
     private void wake(Member member) {
         long deadline = member.machine.nextDeadlineNanos();
         if (deadline == Long.MAX_VALUE) return;
-        long atNanos = Math.max(nowNanos, deadline + member.bornNanos);
+        long atNanos = Math.max(nowNanos, deadline + member.startNanos);
         if (atNanos >= member.wakeNanos) return;
         member.wakeNanos = atNanos;
         at(atNanos, () -> {
             if (member.wakeNanos != atNanos) return;
             member.wakeNanos = Long.MAX_VALUE;
-            give(member, new Input.Tick());
+            handle(member, new Input.Tick());
         });
     }
 
@@ -213,40 +213,40 @@ final class TestCluster {
                 ByteBuffer carried = copy(packet);
                 at(nowNanos + latency(), () -> {
                     Member receiver = reach(from, to);
-                    if (receiver != null) give(receiver, new Input.Datagram(from.address, carried));
+                    if (receiver != null) handle(receiver, new Input.Datagram(from.address, carried));
                 });
             }
             case Effect.OpenStream(long stream, Address to, long timeoutNanos) -> open(from, stream, to, timeoutNanos);
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
                 from.bytes += bytes.remaining();
                 ByteBuffer carried = copy(bytes);
-                // In two pieces, as streams may do.
+                // Deliver in two chunks, as TCP may.
                 int half = carried.remaining() / 2;
                 ByteBuffer first = carried.slice(0, half);
                 ByteBuffer second = carried.slice(half, carried.remaining() - half);
                 long arrival = nowNanos + 2 * MILLI;
-                End here = new End(from, stream);
+                StreamEnd here = new StreamEnd(from, stream);
                 at(arrival, () -> carry(here, other -> new Input.StreamBytes(other, first)));
                 at(arrival, () -> carry(here, other -> new Input.StreamBytes(other, second)));
             }
             case Effect.EndStream(long stream) ->
-                at(nowNanos + 2 * MILLI, () -> carry(new End(from, stream), Input.StreamEnded::new));
+                at(nowNanos + 2 * MILLI, () -> carry(new StreamEnd(from, stream), Input.StreamEnded::new));
             case Effect.CloseStream(long stream) -> {
-                End here = new End(from, stream);
+                StreamEnd here = new StreamEnd(from, stream);
                 at(nowNanos + 2 * MILLI, () -> {
-                    End other = streams.remove(here);
+                    StreamEnd other = streams.remove(here);
                     if (other == null) return;
                     streams.remove(other);
-                    give(here.member, new Input.StreamClosed(here.stream, CloseReason.LOCAL));
+                    handle(here.member, new Input.StreamClosed(here.stream, CloseReason.LOCAL));
                     if (reach(here.member, other.member.address) == other.member)
-                        give(other.member, new Input.StreamClosed(other.stream, CloseReason.REMOTE));
+                        handle(other.member, new Input.StreamClosed(other.stream, CloseReason.REMOTE));
                 });
             }
             case Effect.Publish(Event event) -> from.events.add((SerfEvent) event);
-            case Effect.Complete(long id, Object result) -> from.answers.put(id, result);
-            case Effect.Reject(long id, String reason) -> from.refusals.put(id, reason);
+            case Effect.Complete(long id, Object result) -> from.results.put(id, result);
+            case Effect.Reject(long id, String reason) -> from.rejections.put(id, reason);
             case Effect.Resolve(String host, int port) ->
-                at(nowNanos + MILLI, () -> give(from, new Input.Resolved(host, port, List.of())));
+                at(nowNanos + MILLI, () -> handle(from, new Input.Resolved(host, port, List.of())));
         }
     }
 
@@ -259,39 +259,39 @@ final class TestCluster {
         Member listener = listeners.get(to);
         boolean cut = listener != null && listener.side != from.side;
         if (cut) {
-            at(nowNanos + timeoutNanos, () -> give(from, new Input.StreamClosed(stream, CloseReason.TIMED_OUT)));
+            at(nowNanos + timeoutNanos, () -> handle(from, new Input.StreamClosed(stream, CloseReason.TIMED_OUT)));
             return;
         }
         at(nowNanos + 2 * MILLI, () -> {
             Member receiver = reach(from, to);
             if (receiver == null) {
-                give(from, new Input.StreamClosed(stream, CloseReason.REFUSED));
+                handle(from, new Input.StreamClosed(stream, CloseReason.REFUSED));
                 return;
             }
-            End here = new End(from, stream);
-            End there = new End(receiver, --accepted);
+            StreamEnd here = new StreamEnd(from, stream);
+            StreamEnd there = new StreamEnd(receiver, --accepted);
             streams.put(here, there);
             streams.put(there, here);
-            give(receiver, new Input.StreamAccepted(there.stream, from.address));
-            give(from, new Input.StreamConnected(stream));
+            handle(receiver, new Input.StreamAccepted(there.stream, from.address));
+            handle(from, new Input.StreamConnected(stream));
         });
     }
 
-    private void carry(End here, java.util.function.LongFunction<Input> input) {
-        End other = streams.get(here);
+    private void carry(StreamEnd here, java.util.function.LongFunction<Input> input) {
+        StreamEnd other = streams.get(here);
         if (other == null || reach(here.member, other.member.address) != other.member) return;
-        give(other.member, input.apply(other.stream));
+        handle(other.member, input.apply(other.stream));
     }
 
-    private void closed(End end, CloseReason reason) {
+    private void closed(StreamEnd end, CloseReason reason) {
         streams.remove(end);
-        give(end.member, new Input.StreamClosed(end.stream, reason));
+        handle(end.member, new Input.StreamClosed(end.stream, reason));
     }
 
     @SuppressWarnings("unchecked")
     List<SerfMember> view(Member member) {
         long id = command(member, new SerfCommand.Members());
-        return (List<SerfMember>) java.util.Objects.requireNonNull(member.answers.remove(id));
+        return (List<SerfMember>) java.util.Objects.requireNonNull(member.results.remove(id));
     }
 
     MemberStatus status(Member viewer, String name) {
@@ -303,19 +303,19 @@ final class TestCluster {
         return members.stream().filter(member -> member.up).toList();
     }
 
-    /** Whether every node that is up sees exactly these as alive. */
+    /** Returns whether each of these members sees exactly these members as alive. */
     boolean allSeeAlive(List<Member> alive) {
         for (Member viewer : alive) {
             int count = 0;
             for (SerfMember member : view(viewer)) if (member.status() == MemberStatus.ALIVE) count++;
             if (count != alive.size()) return false;
-            for (Member one : alive) if (status(viewer, one.name) != MemberStatus.ALIVE) return false;
+            for (Member expected : alive) if (status(viewer, expected.name) != MemberStatus.ALIVE) return false;
         }
         return true;
     }
 
     SerfStats stats(Member member) {
         long id = command(member, new SerfCommand.Stats());
-        return (SerfStats) java.util.Objects.requireNonNull(member.answers.remove(id));
+        return (SerfStats) java.util.Objects.requireNonNull(member.results.remove(id));
     }
 }

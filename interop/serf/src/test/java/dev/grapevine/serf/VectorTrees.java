@@ -77,7 +77,7 @@ final class VectorTrees {
         return tree.set("body", body);
     }
 
-    /** A message of a stream, where user messages have a header. */
+    /** Converts a stream message, in which user messages have a header. */
     static JsonNode ofStream(Message message) {
         if (!(message instanceof Message.User(Bytes payload))) return of(message);
         ObjectNode tree = head(JSON.createObjectNode(), "user", Message.USER);
@@ -93,11 +93,11 @@ final class VectorTrees {
                 .put("UserStateLen", pushPull.userState().size());
         var nodes = tree.putArray("nodes");
         for (PushPull.NodeState node : pushPull.nodes()) {
-            ObjectNode one = nodes.addObject();
-            one.set("Addr", bytes(node.addr()));
-            one.put("Incarnation", node.incarnation()).put("Name", node.name()).put("Port", node.port());
-            one.put("State", node.state()).set("Vsn", bytes(node.vsn()));
-            one.set("Meta", meta(node.meta()));
+            ObjectNode entry = nodes.addObject();
+            entry.set("Addr", bytes(node.addr()));
+            entry.put("Incarnation", node.incarnation()).put("Name", node.name()).put("Port", node.port());
+            entry.put("State", node.state()).set("Vsn", bytes(node.vsn()));
+            entry.set("Meta", meta(node.meta()));
         }
         if (!SerfMessage.hasType(PushPullState.class, pushPull.userState())) {
             tree.putObject("user_state")
@@ -121,8 +121,8 @@ final class VectorTrees {
         for (int i = 0; i < state.events().size(); i++) {
             PushPullState.Slot slot = state.events().get(i);
             if (slot.events().isEmpty()) continue;
-            ObjectNode one = slots.putObject(String.valueOf(i)).put("LTime", slot.lTime());
-            var list = one.putArray("Events");
+            ObjectNode entry = slots.putObject(String.valueOf(i)).put("LTime", slot.lTime());
+            var list = entry.putArray("Events");
             for (PushPullState.BufferedEvent event : slot.events())
                 list.addObject().put("Name", event.name()).set("Payload", bytes(event.payload()));
         }
@@ -178,13 +178,13 @@ final class VectorTrees {
             case SerfMessage.Relay m -> {
                 head(tree, "relay", SerfMessage.TYPES.indexOf(message.getClass()));
                 ObjectNode to = JSON.createObjectNode();
-                SerfMessage.UdpAddress at = m.header().destAddr();
-                to.put("Port", at.port()).put("Zone", at.zone()).set("IP", bytes(at.ip()));
+                SerfMessage.UdpAddress address = m.header().destAddr();
+                to.put("Port", address.port()).put("Zone", address.zone()).set("IP", bytes(address.ip()));
                 tree.putObject("header").put("DestName", m.header().destName()).set("DestAddr", to);
                 tree.set("inner", serf(SerfMessage.decode(m.message())));
                 return tree;
             }
-            case PushPullState state -> throw new IllegalArgumentException("a state is no small message");
+            case PushPullState state -> throw new IllegalArgumentException("push/pull state is handled separately");
         }
         tree.set("body", body);
         return tree;
@@ -203,14 +203,14 @@ final class VectorTrees {
         if (filters == null) return JSON.nullNode();
         var list = JSON.createArrayNode();
         for (Bytes filter : filters) {
-            ObjectNode one = (ObjectNode) bytes(filter);
-            one.put("type_byte", filter.at(0));
+            ObjectNode entry = (ObjectNode) bytes(filter);
+            entry.put("type_byte", filter.at(0));
             switch (QueryFilter.decode(filter)) {
-                case QueryFilter.Nodes(List<String> names) -> one.set("value", JSON.valueToTree(names));
+                case QueryFilter.Nodes(List<String> names) -> entry.set("value", JSON.valueToTree(names));
                 case QueryFilter.Tag(String tag, String expr) ->
-                    one.putObject("value").put("Tag", tag).put("Expr", expr);
+                    entry.putObject("value").put("Tag", tag).put("Expr", expr);
             }
-            list.add(one);
+            list.add(entry);
         }
         return list;
     }
@@ -227,14 +227,14 @@ final class VectorTrees {
 
     private static JsonNode ackPayload(@Nullable Bytes payload) {
         JsonNode tree = bytes(payload);
-        Coordinate at = WireCoordinate.read(payload);
-        if (payload == null || at == null) return tree;
+        Coordinate decoded = WireCoordinate.read(payload);
+        if (payload == null || decoded == null) return tree;
         ((ObjectNode) tree).put("ping_version", payload.at(0));
         Map<String, Object> coordinate = new LinkedHashMap<>();
-        coordinate.put("Adjustment", at.adjustment());
-        coordinate.put("Error", at.error());
-        coordinate.put("Height", at.height());
-        coordinate.put("Vec", at.vec());
+        coordinate.put("Adjustment", decoded.adjustment());
+        coordinate.put("Error", decoded.error());
+        coordinate.put("Height", decoded.height());
+        coordinate.put("Vec", decoded.vec());
         ((ObjectNode) tree).set("coordinate", JSON.valueToTree(coordinate));
         return tree;
     }
@@ -260,15 +260,15 @@ final class VectorTrees {
         return bytes == null ? JSON.nullNode() : JSON.createObjectNode().put("hex", bytes.toHex());
     }
 
-    /** A tree with numbers and key order in one normal form. */
-    static Object normal(JsonNode tree) {
+    /** Normalizes a tree's number types and key order. */
+    static Object normalize(JsonNode tree) {
         if (tree.isObject()) {
             Map<String, Object> map = new TreeMap<>();
-            tree.properties().forEach(entry -> map.put(entry.getKey(), normal(entry.getValue())));
+            tree.properties().forEach(entry -> map.put(entry.getKey(), normalize(entry.getValue())));
             return map;
         }
         if (tree.isArray()) {
-            return tree.valueStream().map(VectorTrees::normal).toList();
+            return tree.valueStream().map(VectorTrees::normalize).toList();
         }
         return tree.isNumber() ? tree.doubleValue() : tree.asString();
     }

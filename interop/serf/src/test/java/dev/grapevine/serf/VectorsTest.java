@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Decodes bytes of real agents (see the README of the vectors), and encodes them again byte for byte. */
+/** Decodes bytes captured from Serf (see the vectors' README) and encodes them again, byte for byte. */
 class VectorsTest {
     static Stream<String> packets() throws IOException {
         return names("| udp-");
@@ -72,7 +72,7 @@ class VectorsTest {
                 .orElse(null);
     }
 
-    /** The configuration of the vector's sender. */
+    /** Returns the settings of the vector's sender. */
     private static WireSettings wire(JsonNode vector, String name) {
         JsonNode encrypt = layer(vector, "encrypt");
         return new WireSettings(
@@ -81,7 +81,7 @@ class VectorsTest {
                 encrypt == null ? 1 : encrypt.get("version").asInt());
     }
 
-    private static Encryptor sealer(JsonNode vector) {
+    private static Encryptor encryptor(JsonNode vector) {
         JsonNode encrypt = layer(vector, "encrypt");
         if (encrypt == null) return new Encryptor(new Keyring(List.of()), RandomGenerator.of("L64X128MixRandom"));
         byte[] nonce = HexFormat.of().parseHex(encrypt.get("nonce").asString());
@@ -102,10 +102,10 @@ class VectorsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("packets")
-    void aPacketReadsAndWritesAsTheReferenceDoes(String name) throws IOException {
+    void packetsRoundTrip(String name) throws IOException {
         byte[] bytes = hex(name + ".hex");
         JsonNode vector = json(name + ".json");
-        PacketCodec codec = new PacketCodec(wire(vector, name), sealer(vector));
+        PacketCodec codec = new PacketCodec(wire(vector, name), encryptor(vector));
         List<Message> messages = new ArrayList<>();
         codec.decode(ByteBuffer.wrap(bytes), messages);
         JsonNode expected = vector.get("message");
@@ -113,12 +113,12 @@ class VectorsTest {
         List<JsonNode> parts = compound ? expected.get("parts").valueStream().toList() : List.of(expected);
         assertThat(messages).hasSameSizeAs(parts);
         for (int i = 0; i < parts.size(); i++)
-            assertThat(VectorTrees.normal(VectorTrees.of(messages.get(i)))).isEqualTo(VectorTrees.normal(parts.get(i)));
+            assertThat(VectorTrees.normalize(VectorTrees.of(messages.get(i)))).isEqualTo(VectorTrees.normalize(parts.get(i)));
 
-        Encoding dialect = name.contains("newcodec") ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
+        Encoding encoding = name.contains("newcodec") ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
         List<Bytes> written = new ArrayList<>();
-        for (Message message : messages) written.add(again(message, dialect));
-        MsgPackWriter whole = new MsgPackWriter(dialect);
+        for (Message message : messages) written.add(reencode(message, encoding));
+        MsgPackWriter whole = new MsgPackWriter(encoding);
         if (compound) PacketCodec.compound(written, whole);
         else whole.raw(written.get(0));
         ByteBuffer out = ByteBuffer.allocate(2048);
@@ -126,92 +126,91 @@ class VectorsTest {
         assertThat(Bytes.of(out.flip())).isEqualTo(Bytes.of(bytes));
     }
 
-    /** Encodes from the decoded values, Serf's message inside included. */
-    private static Bytes again(Message message, Encoding dialect) {
-        MsgPackWriter to = new MsgPackWriter(dialect);
+    /** Encodes from the decoded values, including any nested Serf message. */
+    private static Bytes reencode(Message message, Encoding encoding) {
+        MsgPackWriter to = new MsgPackWriter(encoding);
         if (message instanceof Message.User(Bytes payload) && payload.at(0) < SerfMessage.TYPES.size()) {
             to.octet(Message.USER);
-            to.raw(SerfMessage.decode(payload).encode(dialect));
+            to.raw(SerfMessage.decode(payload).encode(encoding));
         } else Message.write(message, to);
         return to.toBytes();
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("streams")
-    void aStreamReadsAndWritesAsTheReferenceDoes(String name) throws IOException {
+    void streamsRoundTrip(String name) throws IOException {
         byte[] bytes = hex(name + ".hex");
         JsonNode vector = json(name + ".json");
         boolean initiator = vector.get("direction").asString().equals("initiator");
-        StreamCodec codec = new StreamCodec(wire(vector, name), sealer(vector));
+        StreamCodec codec = new StreamCodec(wire(vector, name), encryptor(vector));
         StreamDecoder.Outcome atOnce = new StreamDecoder(codec, !initiator).feed(ByteBuffer.wrap(bytes));
-        StreamDecoder drip = new StreamDecoder(codec, !initiator);
+        StreamDecoder byteByByte = new StreamDecoder(codec, !initiator);
         for (int i = 0; i < bytes.length - 1; i++)
-            assertThat(drip.feed(ByteBuffer.wrap(bytes, i, 1)))
+            assertThat(byteByByte.feed(ByteBuffer.wrap(bytes, i, 1)))
                     .as("byte %d", i)
                     .isInstanceOf(StreamDecoder.Outcome.More.class);
-        assertThat(drip.feed(ByteBuffer.wrap(bytes, bytes.length - 1, 1))).isEqualTo(atOnce);
+        assertThat(byteByByte.feed(ByteBuffer.wrap(bytes, bytes.length - 1, 1))).isEqualTo(atOnce);
         Message message = ((StreamDecoder.Outcome.Complete) atOnce).message();
-        assertThat(VectorTrees.normal(VectorTrees.ofStream(message)))
-                .isEqualTo(VectorTrees.normal(vector.get("message")));
+        assertThat(VectorTrees.normalize(VectorTrees.ofStream(message)))
+                .isEqualTo(VectorTrees.normalize(vector.get("message")));
 
-        // Signed lengths of these two come from the newer codec; the README mentions only the first.
+        // These two have signed lengths from the newer codec; the README only mentions the first.
         boolean newCodec = name.contains("newcodec") || name.equals("tcp-pushpull-enc1-request");
-        Encoding dialect = newCodec ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
+        Encoding encoding = newCodec ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
         if (message instanceof PushPull pushPull) {
-            MsgPackWriter to = new MsgPackWriter(dialect);
-            again(pushPull, dialect).write(to);
+            MsgPackWriter to = new MsgPackWriter(encoding);
+            reencode(pushPull, encoding).write(to);
             assertThat(codec.encode(to, initiator).toHex())
                     .isEqualTo(Bytes.of(bytes).toHex());
             return;
         }
-        // The reference compresses a message even if it gets longer; our streams do not. CompressedErrorTest covers
-        // that vector.
+        // memberlist compresses even if the result is longer, and we do not. CompressedErrorTest covers that vector.
         if (name.equals("tcp-err-enc1")) return;
         assertThat(codec.encode(message, initiator).toHex())
                 .isEqualTo(Bytes.of(bytes).toHex());
     }
 
-    private static PushPull again(PushPull pushPull, Encoding dialect) {
+    private static PushPull reencode(PushPull pushPull, Encoding encoding) {
         Bytes state = pushPull.userState();
         if (SerfMessage.hasType(PushPullState.class, state))
-            state = SerfMessage.decode(state).encode(dialect);
+            state = SerfMessage.decode(state).encode(encoding);
         return new PushPull(pushPull.join(), pushPull.nodes(), state);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"lzw-empty", "lzw-one", "lzw-text", "lzw-run"})
-    void lzwIsTheReferences(String name) throws Exception {
-        byte[] packed = hex(name + ".hex");
+    void lzwMatchesGo(String name) throws Exception {
+        byte[] compressed = hex(name + ".hex");
         JsonNode vector = json(name + ".json");
         byte[] plain = vector.has("input_hex")
                 ? HexFormat.of().parseHex(vector.get("input_hex").asString())
                 : new byte[0];
-        assertThat(new Lzw().compress(plain, 0, plain.length)).isEqualTo(packed);
-        assertThat(Lzw.decompress(packed, 0, packed.length, plain.length)).isEqualTo(plain);
+        assertThat(new Lzw().compress(plain, 0, plain.length)).isEqualTo(compressed);
+        assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length)).isEqualTo(plain);
     }
 
     @Test
-    void lzwIsTheReferencesAroundEveryChangeOfWidth() throws Exception {
+    void lzwMatchesGoAroundEveryCodeWidthChange() throws Exception {
         JsonNode cases = json("lzw-boundaries.json").get("cases");
         Lzw lzw = new Lzw();
-        for (JsonNode one : cases) {
-            byte[] plain = new byte[one.get("input_bytes").asInt()];
+        for (JsonNode testCase : cases) {
+            byte[] plain = new byte[testCase.get("input_bytes").asInt()];
             long x = 1;
             for (int i = 0; i < plain.length; i++) {
                 x = (x * 1103515245 + 12345) & 0x7FFF_FFFF;
                 plain[i] = (byte) (x >>> 16);
             }
-            byte[] packed = lzw.compress(plain, 0, plain.length);
-            assertThat(packed).hasSize(one.get("output_bytes").asInt());
+            byte[] compressed = lzw.compress(plain, 0, plain.length);
+            assertThat(compressed).hasSize(testCase.get("output_bytes").asInt());
             assertThat(HexFormat.of()
-                            .formatHex(MessageDigest.getInstance("SHA-256").digest(packed)))
-                    .isEqualTo(one.get("output_sha256").asString());
-            assertThat(Lzw.decompress(packed, 0, packed.length, plain.length)).isEqualTo(plain);
+                            .formatHex(MessageDigest.getInstance("SHA-256").digest(compressed)))
+                    .isEqualTo(testCase.get("output_sha256").asString());
+            assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length)).isEqualTo(plain);
         }
     }
 
     @Test
-    void vivaldiIsTheReferences() throws IOException {
+    void vivaldiMatchesSerf() throws IOException {
         Vivaldi vivaldi = new Vivaldi(RandomGenerator.of("L64X128MixRandom"));
         for (JsonNode step : json("vivaldi.json").get("steps")) {
             Coordinate other = coordinate(step.get("Other"));
@@ -235,7 +234,7 @@ class VectorsTest {
     }
 
     @Test
-    void aSnapshotOfTheReferenceIsReplayed() throws IOException {
+    void replaysASerfSnapshot() throws IOException {
         List<String> lines = text("snapshot-sample.txt").lines().toList();
         List<String> skipped = new ArrayList<>();
         Snapshot left = Snapshot.replay(lines, false, skipped);
@@ -247,10 +246,10 @@ class VectorsTest {
         assertThat(rejoining.queryClock()).isEqualTo(1);
         assertThat(skipped).isEmpty();
         for (String line : lines) {
-            Snapshot one = new Snapshot();
-            assertThat(one.apply(line, false)).as(line).isTrue();
+            Snapshot single = new Snapshot();
+            assertThat(single.apply(line, false)).as(line).isTrue();
             if (!line.startsWith("not-alive: ") && !line.equals("leave"))
-                assertThat(one.compacted()).contains(line);
+                assertThat(single.compacted()).contains(line);
         }
     }
 }

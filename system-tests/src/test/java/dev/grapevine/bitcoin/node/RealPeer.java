@@ -1,5 +1,7 @@
 package dev.grapevine.bitcoin.node;
 
+import dev.grapevine.system.Prerequisites;
+import static dev.grapevine.system.Conditions.within;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +23,9 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A Bitcoin program of somebody else, installed into {@code target} by its own registry's client, and ended with the test. */
+/**
+ * A third-party Bitcoin implementation, installed into {@code target} by its package manager and stopped with the test.
+ */
 final class RealPeer implements AutoCloseable {
     private static final Path ROOT = Path.of("target", "peers").toAbsolutePath();
     private static final JsonMapper JSON = JsonMapper.shared();
@@ -41,24 +45,24 @@ final class RealPeer implements AutoCloseable {
     static int freePort() {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return free.getLocalPort();
-        } catch (IOException none) {
-            throw new UncheckedIOException(none);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Copies a peer's files from the test resources, and installs it if {@code made} does not exist. */
-    private static Path install(String name, String made, List<String> files, String... command) {
+    /** Copies a peer's files from the test resources, and installs it unless {@code artifact} exists. */
+    private static Path install(String name, String artifact, List<String> files, String... command) {
         Path folder = ROOT.resolve(name);
         try {
             Files.createDirectories(folder);
-            for (String each : files)
-                try (InputStream in = RealPeer.class.getResourceAsStream("/peers/" + name + "/" + each)) {
+            for (String file : files)
+                try (InputStream in = RealPeer.class.getResourceAsStream("/peers/" + name + "/" + file)) {
                     Files.copy(
-                            Objects.requireNonNull(in, each),
-                            folder.resolve(each),
+                            Objects.requireNonNull(in, file),
+                            folder.resolve(file),
                             StandardCopyOption.REPLACE_EXISTING);
                 }
-            if (Files.exists(folder.resolve(made))) return folder;
+            if (Files.exists(folder.resolve(artifact))) return folder;
             Path log = folder.resolve("install.log");
             Process install = new ProcessBuilder(command)
                     .directory(folder.toFile())
@@ -70,10 +74,10 @@ final class RealPeer implements AutoCloseable {
                 throw new IllegalStateException("cannot install " + name + ":\n" + Files.readString(log));
             }
             return folder;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException stop) {
-            throw new IllegalStateException(stop);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -84,12 +88,13 @@ final class RealPeer implements AutoCloseable {
         builder.environment().putAll(environment);
         try {
             return builder.start();
-        } catch (IOException missing) {
-            throw new UncheckedIOException(missing);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     static Path installBcoin() {
+        Prerequisites.requireProgram("npm", "Debian packages nodejs and npm");
         return install(
                 "bcoin",
                 "node_modules/bcoin/bin/node",
@@ -101,8 +106,8 @@ final class RealPeer implements AutoCloseable {
                 "--no-fund");
     }
 
-    /** Starts a bcoin node that keeps connected with {@code only}, if that is not 0. */
-    static RealPeer bcoin(int only) throws InterruptedException {
+    /** Starts a bcoin node that connects only to {@code peerPort}, unless that is 0. */
+    static RealPeer bcoin(int peerPort) {
         Path folder = installBcoin();
         int port = freePort();
         int rpc = freePort();
@@ -129,12 +134,12 @@ final class RealPeer implements AutoCloseable {
                         "--wallet-http-port=" + wallet,
                         "--log-level=error",
                         "--log-file=false",
-                        only == 0 ? "--seeds=127.0.0.1:9" : "--only=127.0.0.1:" + only));
+                        peerPort == 0 ? "--seeds=127.0.0.1:9" : "--only=127.0.0.1:" + peerPort));
         return awaitOpen(new RealPeer(port, rpc, wallet, process));
     }
 
-    /** Starts a btcd node that dials {@code only}. */
-    static RealPeer btcd(int only) throws InterruptedException {
+    /** Starts a btcd node that connects to {@code peerPort}. */
+    static RealPeer btcd(int peerPort) {
         Path folder = installBtcd();
         int port = freePort();
         int rpc = freePort();
@@ -156,7 +161,7 @@ final class RealPeer implements AutoCloseable {
                         "--logdir=" + data,
                         "--trickleinterval=1s",
                         "--miningaddr=2ND8PB9RrfCaAcjfjP1Y6nAgFd9zWHYX4DN",
-                        "--connect=127.0.0.1:" + only));
+                        "--connect=127.0.0.1:" + peerPort));
         return awaitOpen(new RealPeer(port, rpc, 0, process));
     }
 
@@ -185,8 +190,8 @@ final class RealPeer implements AutoCloseable {
                 "-DoutputDirectory=lib");
     }
 
-    /** Starts a bitcoinj wallet that dials {@code only}; see {@code Purse.java}. */
-    static RealPeer bitcoinj(int only) {
+    /** Starts a bitcoinj wallet that connects to {@code peerPort}; see {@code Wallet.java}. */
+    static RealPeer bitcoinj(int peerPort) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
         List<String> command = List.of(
                 java.toString(),
@@ -195,22 +200,17 @@ final class RealPeer implements AutoCloseable {
                 "-cp",
                 "lib/*",
                 "Purse.java",
-                "" + only);
+                "" + peerPort);
         return new RealPeer(0, 0, 0, start(installBitcoinj(), Map.of(), command));
     }
 
-    private static RealPeer awaitOpen(RealPeer peer) throws InterruptedException {
-        while (true) {
-            try {
-                for (int each : List.of(peer.port, peer.rpcPort))
-                    new Socket(InetAddress.getLoopbackAddress(), each).close();
-                return peer;
-            } catch (IOException notYet) {
-                if (!peer.process.isAlive())
-                    throw new IllegalStateException("the peer has ended: see errors.log in " + ROOT);
-                Thread.sleep(20);
-            }
-        }
+    private static RealPeer awaitOpen(RealPeer peer) {
+        within(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class).until(() -> {
+            if (!peer.process.isAlive()) throw new IllegalStateException("the peer exited: see errors.log in " + ROOT);
+            for (int port : List.of(peer.port, peer.rpcPort)) new Socket(InetAddress.getLoopbackAddress(), port).close();
+            return true;
+        });
+        return peer;
     }
 
     /** Calls a bcoin or btcd node. */
@@ -224,38 +224,38 @@ final class RealPeer implements AutoCloseable {
     }
 
     private static JsonNode post(int port, String method, Object... parameters) {
-        Map<String, ?> question = Map.of("jsonrpc", "1.0", "id", 1, "method", method, "params", List.of(parameters));
+        Map<String, ?> request = Map.of("jsonrpc", "1.0", "id", 1, "method", method, "params", List.of(parameters));
         try {
-            HttpURLConnection link = (HttpURLConnection)
+            HttpURLConnection connection = (HttpURLConnection)
                     URI.create("http://127.0.0.1:" + port + "/").toURL().openConnection();
-            link.setRequestProperty("Authorization", "Basic dTpw"); // u:p
-            link.setDoOutput(true);
-            link.getOutputStream().write(JSON.writeValueAsBytes(question));
-            JsonNode answer =
-                    JSON.readTree(link.getResponseCode() < 400 ? link.getInputStream() : link.getErrorStream());
-            if (!answer.path("error").isNull()) throw new IllegalStateException(method + ": " + answer.path("error"));
-            return answer.path("result");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            connection.setRequestProperty("Authorization", "Basic dTpw"); // u:p
+            connection.setDoOutput(true);
+            connection.getOutputStream().write(JSON.writeValueAsBytes(request));
+            JsonNode response =
+                    JSON.readTree(connection.getResponseCode() < 400 ? connection.getInputStream() : connection.getErrorStream());
+            if (!response.path("error").isNull()) throw new IllegalStateException(method + ": " + response.path("error"));
+            return response.path("result");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private BufferedReader out;
 
-    /** Says a line to a bitcoinj wallet; returns its answer. */
-    String say(String line) {
+    /** Sends a command line to a bitcoinj wallet and returns its response. */
+    String execute(String line) {
         try {
             if (out == null) out = process.inputReader();
             process.outputWriter().write(line + "\n");
             process.outputWriter().flush();
-            return Objects.requireNonNull(out.readLine(), "the wallet has ended: see errors.log in " + ROOT);
-        } catch (IOException gone) {
-            throw new UncheckedIOException(gone);
+            return Objects.requireNonNull(out.readLine(), "the wallet exited: see errors.log in " + ROOT);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** The processor time that it has taken. */
-    Duration processorTime() {
+    /** Returns the CPU time used by the process. */
+    Duration cpuTime() {
         return process.info().totalCpuDuration().orElse(Duration.ZERO);
     }
 

@@ -1,5 +1,8 @@
 package dev.grapevine.cli.inspect;
 
+import dev.grapevine.system.Prerequisites;
+import java.time.Duration;
+import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.core.Address;
@@ -28,12 +31,12 @@ import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 
-/** A real Cassandra node on a loopback address, from the artifacts that Maven has. */
+/** A real Cassandra node on a loopback address, run from Maven artifacts. */
 final class RealCassandra implements AutoCloseable {
     static final String CLUSTER = "gvtest";
     static final String NET = "org.apache.cassandra.net:type=";
     static final String DB = "org.apache.cassandra.db:type=";
-    private static final int CLIENTS = 9042;
+    private static final int CQL_PORT = 9042;
     private static final int ERROR = 0;
     private static final int STARTUP = 1;
     private static final int QUERY = 7;
@@ -56,10 +59,10 @@ final class RealCassandra implements AutoCloseable {
     private Process process;
 
     /**
-     * A node that has not started.
+     * Creates a node without starting it.
      *
-     * @param folder for its data; a node started with the same folder again is the same node
-     * @param yaml further lines of its configuration
+     * @param folder its data directory; reusing it restarts the same node
+     * @param yaml extra configuration lines
      */
     RealCassandra(String version, Path folder, String address, int port, String seed, String... yaml)
             throws IOException {
@@ -105,7 +108,7 @@ final class RealCassandra implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote", // a quarter of the time that a start takes
+                "-XX:-BytecodeVerificationRemote", // saves a quarter of the startup time
                 "-Dcassandra.config=file://" + folder + "/cassandra.yaml",
                 "-Dcassandra.storagedir=" + folder,
                 "-Dcassandra-foreground=yes",
@@ -119,18 +122,18 @@ final class RealCassandra implements AutoCloseable {
                 "-Dlogback.configurationFile=file:" + folder + "/logback.xml"));
         try (Stream<Path> all = Files.list(jars)) {
             command.add("-javaagent:"
-                    + all.filter(each -> each.getFileName().toString().startsWith("jamm-"))
+                    + all.filter(item -> item.getFileName().toString().startsWith("jamm-"))
                             .findFirst()
                             .orElseThrow());
         }
-        for (String each : List.of(
+        for (String item : List.of(
                 "java.base/jdk.internal.misc",
                 "java.base/jdk.internal.ref",
                 "java.base/sun.nio.ch",
                 "java.management.rmi/com.sun.jmx.remote.internal.rmi",
                 "java.rmi/sun.rmi.registry",
-                "java.rmi/sun.rmi.server")) command.add("--add-exports=" + each + "=ALL-UNNAMED");
-        for (String each : List.of(
+                "java.rmi/sun.rmi.server")) command.add("--add-exports=" + item + "=ALL-UNNAMED");
+        for (String item : List.of(
                 "java.io",
                 "java.nio",
                 "sun.nio.ch",
@@ -141,7 +144,7 @@ final class RealCassandra implements AutoCloseable {
                 "java.util.concurrent.atomic",
                 "java.math",
                 "java.net",
-                "jdk.internal.ref")) command.add("--add-opens=java.base/" + each + "=ALL-UNNAMED");
+                "jdk.internal.ref")) command.add("--add-opens=java.base/" + item + "=ALL-UNNAMED");
         Collections.addAll(command, "-cp", jars + "/*", "org.apache.cassandra.service.CassandraDaemon");
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -149,15 +152,15 @@ final class RealCassandra implements AutoCloseable {
                 .start();
         Process started = process;
         Runtime.getRuntime().addShutdownHook(new Thread(started::destroyForcibly));
-        int count = ready();
-        while (ready() == count) {
-            if (!process.isAlive()) throw new IOException("Cassandra has ended:\n" + Files.readString(log));
-            Thread.sleep(100);
-        }
+        int count = startupCount();
+        within(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(200)).until(() -> {
+            if (!process.isAlive()) throw new IOException("Cassandra exited:\n" + Files.readString(log));
+            return startupCount() > count;
+});
         return this;
     }
 
-    private int ready() throws IOException {
+    private int startupCount() throws IOException {
         return Files.exists(log) ? lines("Startup complete").size() : 0;
     }
 
@@ -168,9 +171,8 @@ final class RealCassandra implements AutoCloseable {
     }
 
     /**
-     * What the node's log has of an observer, without the lines that Cassandra writes for every connection. Each time
-     * that the node is started, there is one from the observer and one to it, and two more when the node is stopped in
-     * order.
+     * Returns the log lines that mention an observer, except the usual connection messages: after each start, one from
+     * the observer and one to it, and two more on a clean shutdown.
      */
     List<String> traces(Address observer) throws IOException {
         List<String> traces = new ArrayList<>(lines(observer.toString()));
@@ -179,13 +181,13 @@ final class RealCassandra implements AutoCloseable {
                 ".*URGENT\\S+ successfully connected, .*",
                 ".*SMALL\\S+ successfully connected, .*",
                 ".*LARGE\\S+ successfully connected, .*"))
-            for (int i = ready(); i > 0; i--)
+            for (int i = startupCount(); i > 0; i--)
                 traces.stream().filter(line -> line.matches(usual)).findFirst().ifPresent(traces::remove);
         return traces;
     }
 
-    /** Warnings and errors about a program on this computer. Others, such as those about long pauses, do not count. */
-    List<String> complaints() throws IOException {
+    /** Returns the warnings and errors about local peers. Others, such as GC pauses, are ignored. */
+    List<String> warnings() throws IOException {
         return lines("/127.0.0.1:").stream()
                 .filter(line -> line.startsWith("WARN ") || line.startsWith("ERROR "))
                 .toList();
@@ -212,9 +214,9 @@ final class RealCassandra implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Runs a statement, by Cassandra's binary protocol for clients, version 4. */
+    /** Runs a statement over the native protocol, version 4. */
     void cql(String statement) throws IOException {
-        try (Socket socket = new Socket(address, CLIENTS)) {
+        try (Socket socket = new Socket(address, CQL_PORT)) {
             DataOutputStream to = new DataOutputStream(socket.getOutputStream());
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             DataOutputStream body = new DataOutputStream(bytes);
@@ -238,18 +240,18 @@ final class RealCassandra implements AutoCloseable {
         body.reset();
         DataInputStream from = new DataInputStream(socket.getInputStream());
         from.skipNBytes(4);
-        int answer = from.readUnsignedByte();
+        int responseOpcode = from.readUnsignedByte();
         String text = new String(from.readNBytes(from.readInt()), StandardCharsets.UTF_8);
-        if (answer == ERROR) throw new IOException(text);
+        if (responseOpcode == ERROR) throw new IOException(text);
     }
 
-    @SuppressWarnings("BanJNDI") // of a process that this test has started
+    @SuppressWarnings("BanJNDI") // connects to a process that this test started
     private JMXConnector connect() throws IOException {
         return JMXConnectorFactory.connect(
                 new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + jmxPort + "/jmxrmi"));
     }
 
-    /** Ends the node in order, as its service would. */
+    /** Stops the node gracefully, as a service manager would. */
     void stop() throws InterruptedException {
         process.destroy();
         if (!process.waitFor(30, TimeUnit.SECONDS)) kill();
@@ -264,7 +266,7 @@ final class RealCassandra implements AutoCloseable {
         if (process != null) process.destroyForcibly().onExit().join();
     }
 
-    /** The jars of a version; Maven brings them at the first time. */
+    /** Returns the jar directory of a version, downloading it with Maven on first use. */
     private static Path jars(String version) throws IOException, InterruptedException {
         Path home = Path.of("target", "cassandra-" + version).toAbsolutePath();
         Path complete = home.resolve("complete");
@@ -306,9 +308,7 @@ final class RealCassandra implements AutoCloseable {
                 if (Files.readString(release).contains("JAVA_VERSION=\"" + feature + "."))
                     found.put(feature, home + "/bin/java");
         }
-        assumeThat(found)
-                .as("no Java 17 or 21 is in /usr/lib/jvm (Debian package openjdk-17-jre-headless)")
-                .isNotEmpty();
+        Prerequisites.require(!found.isEmpty(), "no Java 17 or 21 is in /usr/lib/jvm (Debian package openjdk-17-jre-headless)");
         return found.values().iterator().next();
     }
 }

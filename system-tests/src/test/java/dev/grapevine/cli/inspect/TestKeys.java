@@ -7,10 +7,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * A key with a certificate that only trusts itself, for both sides of a connection.
+ * A key with a self-signed certificate, used by both sides of a connection.
  *
- * @param file a PKCS12 file with the key {@code a}, a second entry that makes its certificate trusted, and the password
- *     {@code secret}
+ * @param file a PKCS12 file with the key {@code a}, its certificate as a trusted entry, and the password {@code secret}
  */
 record TestKeys(Path file, KeyStore store, SSLContext context) {
     static final String PASSWORD = "secret";
@@ -43,12 +42,12 @@ record TestKeys(Path file, KeyStore store, SSLContext context) {
         try (var to = java.nio.file.Files.newOutputStream(file)) {
             store.store(to, password);
         }
-        KeyManagerFactory own = KeyManagerFactory.getInstance("PKIX");
-        own.init(store, password);
+        KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
+        keyManagers.init(store, password);
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(store);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(own.getKeyManagers(), trust.getTrustManagers(), null);
+        context.init(keyManagers.getKeyManagers(), trust.getTrustManagers(), null);
         return new TestKeys(file, store, context);
     }
 }

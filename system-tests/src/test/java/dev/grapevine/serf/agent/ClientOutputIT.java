@@ -28,7 +28,7 @@ class ClientOutputIT {
             "(?m)^.*(version = |\"version\": \"|_procs|goroutines|(event|query|member)_time|_queue|Query time).*$");
 
     @AutoClose
-    private static final SerfLab lab = new SerfLab();
+    private static final LoopbackAgents lab = new LoopbackAgents();
 
     private static SerfProcess real;
     private static SerfProcess ours;
@@ -123,11 +123,11 @@ class ClientOutputIT {
         List<String> args = new ArrayList<>(Arrays.asList(line.split(" ")));
         args.removeIf(String::isEmpty);
         String[] command = args.toArray(String[]::new);
-        SerfProcess.Ran expected = normalize(real.run(SerfProcess.Kind.REAL, command));
+        SerfProcess.Result expected = normalize(real.run(SerfProcess.Kind.REAL, command));
         assertThat(normalize(ours.run(SerfProcess.Kind.REAL, command)))
                 .as("the real client with our agent")
                 .isEqualTo(expected);
-        SerfProcess.Ran client = normalize(real.run(SerfProcess.Kind.OURS, command));
+        SerfProcess.Result client = normalize(real.run(SerfProcess.Kind.OURS, command));
         assertThat(withoutUsage(client.out()))
                 .as("our client with the real agent")
                 .isEqualTo(withoutUsage(expected.out()));
@@ -135,10 +135,10 @@ class ClientOutputIT {
         if (!expected.err().startsWith("Usage")) assertThat(client.err()).isEqualTo(expected.err());
     }
 
-    private static SerfProcess.Ran normalize(SerfProcess.Ran result) {
+    private static SerfProcess.Result normalize(SerfProcess.Result result) {
         String out = result.out().replaceAll("127\\.\\d+\\.\\d+\\.[12]:7946", "ADDRESS");
         out = out.replaceAll("(illegal|invalid) base64.*", "BASE64 ERROR"); // the decoders word it differently
-        return new SerfProcess.Ran(result.status(), VOLATILE.matcher(out).replaceAll(""), result.err());
+        return new SerfProcess.Result(result.status(), VOLATILE.matcher(out).replaceAll(""), result.err());
     }
 
     private static String withoutUsage(String out) {

@@ -1,5 +1,9 @@
 package dev.grapevine.serf.agent;
 
+import org.awaitility.core.ConditionTimeoutException;
+import dev.grapevine.system.Distribution;
+import dev.grapevine.system.Conditions;
+import dev.grapevine.system.Prerequisites;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.serf.rpc.RpcBody;
@@ -24,16 +28,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** One agent as a separate process, the real program's or ours, with its output in a file. */
+/** An agent process, either Serf or ours, with its output in a file. */
 final class SerfProcess implements AutoCloseable {
-    /** The program that runs. */
+    /** The implementation to run. */
     enum Kind {
         REAL,
         OURS
     }
 
-    /** Pause between two checks: long in tests, which have time, and short where times are measured. */
-    private static final long POLL_NANOS = Long.getLong("serf.poll.millis", 50) * 1_000_000;
 
     private static final ScheduledThreadPoolExecutor DEADLINES = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon(true).name("deadlines").factory());
@@ -52,66 +54,48 @@ final class SerfProcess implements AutoCloseable {
         this.process = process;
     }
 
-    /** Whether this machine has the real program. */
-    static boolean isInstalled() {
-        for (String folder : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-            if (Files.isExecutable(Path.of(folder, "serf"))) return true;
-        return false;
+
+    /** Skips the test if Serf is not installed, or fails it in CI. */
+    static void requireSerf() {
+        Prerequisites.requireProgram("serf", "Debian package serf");
     }
 
-    /** Skips the test if this machine does not have the real program. */
-    static void assumeInstalled() {
-        if (isInstalled()) return; // scripts/serf-compare gets here without the test libraries
-        assumeThat(false)
-                .as("the program serf is not installed (Debian package serf)")
-                .isTrue();
-    }
-
-    /** The command line that starts the program: {@code serf}, or a JVM with ours. */
+    /** Returns the command line that starts {@code serf} or {@code grapevine serf}. */
     static List<String> program(Kind kind) {
         if (kind == Kind.REAL) return List.of("serf");
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command = new ArrayList<>();
-        if (signalsAreIgnored()) command.addAll(List.of("env", "--default-signal=INT,HUP"));
-        command.add(java);
-        String options = System.getProperty("serf.options"); // as ./grapevine starts it
-        String tests = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        if (options != null) command.add("@" + options);
-        else {
-            command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx64m"));
-            command.addAll(List.of("-Djdk.reflect.useNativeAccessorOnly=true", "-cp", tests));
-        }
-        command.add("dev.grapevine.serf.agent.SerfMain");
+        List<String> command = new ArrayList<>(List.of("env"));
+        if (signalsAreIgnored()) command.add("--default-signal=INT,HUP");
+        command.add("JAVA_HOME=" + System.getProperty("java.home"));
+        command.addAll(Distribution.command("serf"));
         return command;
     }
 
     /**
-     * Whether this build runs in the background or under nohup. JVMs that it starts would then ignore SIGINT or SIGHUP
-     * too.
+     * Returns whether the build runs in the background or under nohup, so that children would ignore SIGINT or SIGHUP.
      */
     private static boolean signalsAreIgnored() {
         try (Stream<String> status = Files.lines(Path.of("/proc/self/status"))) {
             return status.filter(line -> line.startsWith("SigIgn:"))
                     .anyMatch(line -> (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 0b11) != 0);
-        } catch (IOException notLinux) {
+        } catch (IOException e) {
             return false;
         }
     }
 
-    /** Starts an agent; {@code log} is what it prints. */
-    static SerfProcess start(Kind kind, String name, String ip, int rpcPort, Path log, String... more)
+    /** Starts an agent whose output goes to {@code log}. */
+    static SerfProcess start(Kind kind, String name, String ip, int rpcPort, Path log, String... flags)
             throws IOException {
-        return startUnder(List.of(), kind, name, ip, "127.0.0.1:" + rpcPort, log, more);
+        return startUnder(List.of(), kind, name, ip, "127.0.0.1:" + rpcPort, log, flags);
     }
 
-    /** Starts an agent through {@code prefix}, a command that runs another one. */
+    /** Starts an agent through the wrapper command {@code prefix}. */
     static SerfProcess startUnder(
-            List<String> prefix, Kind kind, String name, String ip, String rpc, Path log, String... more)
+            List<String> prefix, Kind kind, String name, String ip, String rpc, Path log, String... flags)
             throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.addAll(program(kind));
         command.addAll(List.of("agent", "-node=" + name, "-bind=" + ip, "-rpc-addr=" + rpc));
-        command.addAll(List.of(more));
+        command.addAll(List.of(flags));
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
@@ -123,24 +107,21 @@ final class SerfProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** Waits until its RPC answers. */
+    /** Waits until the RPC port responds. */
     SerfProcess awaitUp() {
         await("the RPC of " + name, Duration.ofSeconds(60), () -> {
             if (!process.isAlive()) throw new AssertionError(name + " ended: " + output());
             try (RpcClient client = client()) {
                 client.call(new RpcRequest.Stats());
                 return true;
-            } catch (UserError notYet) {
+            } catch (UserError e) {
                 return false;
             }
         });
         return this;
     }
 
-    /**
-     * Waits until it has joined its configured members and handles signals. Its RPC answers earlier, and other members
-     * see it earlier.
-     */
+    /** Waits until the agent has joined and handles signals, which is later than its RPC port responds. */
     SerfProcess awaitStarted() {
         await("the end of the start of " + name, Duration.ofSeconds(60), () -> {
             if (!process.isAlive()) throw new AssertionError(name + " ended: " + output());
@@ -149,24 +130,24 @@ final class SerfProcess implements AutoCloseable {
         return this;
     }
 
-    /** Whether the agent knows the coordinate of {@code member}, which comes with the first probe. */
-    boolean knowsPlaceOf(String member) {
+    /** Returns whether the agent has the coordinate of {@code member}, which arrives with the first probe. */
+    boolean hasCoordinateOf(String member) {
         try (RpcClient client = client()) {
             return ((RpcBody.Coordinate) Objects.requireNonNull(client.call(new RpcRequest.GetCoordinate(member))))
                     .ok();
-        } catch (UserError busy) {
+        } catch (UserError e) {
             return false;
         }
     }
 
-    /** Waits until it has no more member changes to gossip. */
+    /** Waits until the intent queue is empty. */
     void awaitQuiet() {
         await(name + " is quiet", Duration.ofSeconds(60), () -> {
             try (RpcClient client = client()) {
                 RpcBody.Stats stats = (RpcBody.Stats) Objects.requireNonNull(client.call(new RpcRequest.Stats()));
                 return "0"
                         .equals(stats.sections().getOrDefault("serf", Map.of()).get("intent_queue"));
-            } catch (UserError busy) {
+            } catch (UserError e) {
                 return false;
             }
         });
@@ -176,7 +157,7 @@ final class SerfProcess implements AutoCloseable {
         return RpcClient.connect(rpc, "");
     }
 
-    /** Status by name, as this agent sees it. */
+    /** Returns each member's status in this agent's view. */
     Map<String, String> statuses() {
         Map<String, String> statuses = new TreeMap<>();
         for (RpcMember member : members()) statuses.put(member.name(), member.status());
@@ -186,14 +167,14 @@ final class SerfProcess implements AutoCloseable {
     List<RpcMember> members() {
         try (RpcClient client = client()) {
             return ((RpcBody.Members) Objects.requireNonNull(client.call(new RpcRequest.Members()))).members();
-        } catch (UserError failed) {
+        } catch (UserError e) {
             return List.of();
         }
     }
 
     Map<String, String> tagsOf(String member) {
-        for (RpcMember each : members())
-            if (each.name().equals(member) && each.tags() != null) return new TreeMap<>(each.tags());
+        for (RpcMember candidate : members())
+            if (candidate.name().equals(member) && candidate.tags() != null) return new TreeMap<>(candidate.tags());
         return Map.of();
     }
 
@@ -202,7 +183,7 @@ final class SerfProcess implements AutoCloseable {
                 name + " sees " + member + " " + status,
                 within,
                 () -> status.equals(statuses().get(member)),
-                () -> statuses() + "\n" + ownOutput());
+                () -> statuses() + "\n" + filteredOutput());
     }
 
     void awaitAlive(int count) {
@@ -214,49 +195,49 @@ final class SerfProcess implements AutoCloseable {
                 name + " sees " + count + " alive",
                 within,
                 () -> statuses().values().stream().filter("alive"::equals).count() == count,
-                () -> statuses() + "\n" + ownOutput());
+                () -> statuses() + "\n" + filteredOutput());
     }
 
-    /** Everything the process has printed. */
+    /** Returns everything that the process has printed. */
     String output() {
         try {
             return Files.readString(log, StandardCharsets.UTF_8);
-        } catch (IOException none) {
+        } catch (IOException e) {
             return "";
         }
     }
 
-    /** The output, without the lines about clients of this test. */
-    String ownOutput() {
+    /** Returns the output without the lines about this test's RPC connections. */
+    String filteredOutput() {
         return output().lines()
                 .filter(line -> !line.contains("agent.ipc: Accepted client"))
                 .collect(java.util.stream.Collectors.joining("\n"));
     }
 
     void awaitOutput(String text, Duration within) {
-        await(name + " prints " + text, within, () -> output().contains(text), this::ownOutput);
+        await(name + " prints " + text, within, () -> output().contains(text), this::filteredOutput);
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL. */
     void kill() throws InterruptedException {
         process.destroyForcibly();
         process.waitFor();
     }
 
-    /** Sends a signal, for example INT, once the agent obeys them. */
+    /** Sends a signal such as INT, once the agent handles signals. */
     void signal(String signal) throws IOException, InterruptedException {
         if (!signal.equals("STOP") && !signal.equals("CONT")) awaitStarted();
         signalNow(signal);
     }
 
-    /** Sends a signal at once, whatever the agent is doing. */
+    /** Sends a signal immediately. */
     void signalNow(String signal) throws IOException, InterruptedException {
         new ProcessBuilder("kill", "-" + signal, String.valueOf(pid())).start().waitFor();
     }
 
-    /** The exit code, within a minute. */
+    /** Waits up to a minute for the exit code. */
     int awaitExit() throws InterruptedException {
-        if (!process.waitFor(60, TimeUnit.SECONDS)) throw new AssertionError(name + " does not end: " + output());
+        if (!process.waitFor(60, TimeUnit.SECONDS)) throw new AssertionError(name + " did not exit: " + output());
         return process.exitValue();
     }
 
@@ -267,15 +248,15 @@ final class SerfProcess implements AutoCloseable {
     }
 
     /** The output and the exit code of a client command. */
-    record Ran(int status, String out, String err) {}
+    record Result(int status, String out, String err) {}
 
     /** Runs a client command against this agent. */
-    Ran run(Kind client, String... args) throws IOException, InterruptedException {
+    Result run(Kind client, String... args) throws IOException, InterruptedException {
         return runAt(rpc, client, args);
     }
 
-    /** Starts a client command against this agent that runs until it is stopped; {@code out} receives its output. */
-    Process begin(Kind client, Path out, String... args) throws IOException {
+    /** Starts a long-running client command whose output goes to {@code out}. */
+    Process startClient(Kind client, Path out, String... args) throws IOException {
         List<String> command = new ArrayList<>(program(client));
         command.addAll(List.of(args));
         ProcessBuilder builder =
@@ -285,7 +266,7 @@ final class SerfProcess implements AutoCloseable {
     }
 
     /** Runs a client command against the agent at {@code rpc}. */
-    static Ran runAt(String rpc, Kind client, String... args) throws IOException, InterruptedException {
+    static Result runAt(String rpc, Kind client, String... args) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(program(client));
         command.addAll(List.of(args));
         Path out = Files.createTempFile("serf", ".out");
@@ -296,35 +277,34 @@ final class SerfProcess implements AutoCloseable {
         Process process = builder.start();
         if (!process.waitFor(60, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new AssertionError(command + " does not end");
+            throw new AssertionError(command + " did not exit");
         }
-        Ran ran = new Ran(process.exitValue(), Files.readString(out), Files.readString(err));
+        Result result = new Result(process.exitValue(), Files.readString(out), Files.readString(err));
         Files.delete(out);
         Files.delete(err);
-        return ran;
+        return result;
     }
 
-    static void await(String what, Duration within, Supplier<Boolean> condition) {
-        await(what, within, condition, () -> "");
+    static void await(String description, Duration within, Supplier<Boolean> condition) {
+        await(description, within, condition, () -> "");
     }
 
-    /** Checks a condition again and again until it holds or the time is over. */
-    static void await(String what, Duration within, Supplier<Boolean> condition, Supplier<String> state) {
-        long end = System.nanoTime() + within.toNanos();
-        while (!condition.get()) {
-            if (System.nanoTime() - end > 0)
-                throw new AssertionError("not within " + within + ": " + what + " " + state.get());
-            java.util.concurrent.locks.LockSupport.parkNanos(POLL_NANOS);
+    /** Waits for a condition; on a timeout, the failure includes {@code state}. */
+    static void await(String description, Duration within, Supplier<Boolean> condition, Supplier<String> state) {
+        try {
+            Conditions.within(within).until(condition::get);
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError("timed out after " + within + ": " + description + " " + state.get(), e);
         }
     }
 
-    /** Waits for a record of an event stream; after a minute the client is closed, and waiting fails. */
-    static RpcBody awaitRecord(RpcClient client, Predicate<RpcBody> wanted) throws UserError {
+    /** Waits for a matching stream record. The client is closed after a minute, which fails the wait. */
+    static RpcBody awaitRecord(RpcClient client, Predicate<RpcBody> filter) throws UserError {
         ScheduledFuture<?> deadline = DEADLINES.schedule(client::close, 60, TimeUnit.SECONDS);
         try {
             while (true) {
                 RpcBody body = client.next().body();
-                if (body != null && wanted.test(body)) return body;
+                if (body != null && filter.test(body)) return body;
             }
         } finally {
             deadline.cancel(false);

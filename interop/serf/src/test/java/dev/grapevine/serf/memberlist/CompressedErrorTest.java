@@ -13,8 +13,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
 
 /**
- * The vector {@code tcp-err-enc1}, an error that the reference compressed although that made it longer. Our streams
- * carry the shorter form, so this test puts the layers together itself, with the same classes.
+ * Covers the vector {@code tcp-err-enc1}, an error that memberlist compressed although that made it longer. Our streams
+ * send the shorter form, so this test assembles the layers by hand.
  */
 class CompressedErrorTest {
     private static final String VECTOR = "src/test/resources/vectors/serf/tcp-err-enc1.hex";
@@ -22,7 +22,7 @@ class CompressedErrorTest {
     private static final Bytes NONCE = Bytes.hex("aa49b66ed31aaa5e8f4a1063");
 
     @Test
-    void anErrorCompressedAndEncryptedIsWrittenAsTheReferenceDoes() throws IOException {
+    void aCompressedEncryptedErrorMatchesMemberlist() throws IOException {
         MsgPackWriter plain = new MsgPackWriter(Encoding.GOSSIP);
         Message.write(new Message.Err("Encryption is configured but remote state is not encrypted"), plain);
         byte[] bytes = plain.toBytes().array();
@@ -31,12 +31,12 @@ class CompressedErrorTest {
         assertThat(compressed.size()).isGreaterThan(bytes.length);
 
         byte[] header = StreamCodec.header(Encryptor.encryptedSize(1, compressed.size()));
-        Encryptor sealer = new Encryptor(
+        Encryptor encryptor = new Encryptor(
                 new Keyring(List.of(KEY)),
                 RandomGeneratorFactory.of("L64X128MixRandom").create(1));
-        byte[] sealed = sealer.encrypt(1, compressed.toBytes().array(), header, NONCE.array());
+        byte[] encrypted = encryptor.encrypt(1, compressed.toBytes().array(), header, NONCE.array());
         MsgPackWriter whole = new MsgPackWriter(Encoding.GOSSIP);
-        whole.raw(header, 0, header.length).raw(sealed, 0, sealed.length);
+        whole.raw(header, 0, header.length).raw(encrypted, 0, encrypted.length);
         assertThat(whole.toBytes().toHex())
                 .isEqualTo(Files.readString(Path.of(VECTOR)).replaceAll("\\s", ""));
     }

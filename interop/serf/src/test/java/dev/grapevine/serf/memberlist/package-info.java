@@ -1,4 +1,4 @@
-/** Tests of memberlist's internals, and helpers that read them. */
+/** Tests of memberlist's wire format. */
 @NullMarked
 package dev.grapevine.serf.memberlist;
 

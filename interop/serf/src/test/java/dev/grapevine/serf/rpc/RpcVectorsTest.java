@@ -27,8 +27,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Sessions of the real client with a real agent (serf 0.9.4), captured on loopback. Every unit decodes to what its JSON
- * says. It also encodes again to the same bytes, since the reference sorts its keys too.
+ * Tests RPC sessions captured from serf 0.9.4 on loopback. Every frame must decode to its JSON description and encode
+ * to the same bytes, since Serf sorts its keys too.
  */
 class RpcVectorsTest {
     private static final Path VECTORS = Path.of("src/test/resources/vectors/serf");
@@ -49,11 +49,11 @@ class RpcVectorsTest {
         JsonNode described = JsonMapper.shared().readTree(Files.readString(VECTORS.resolve(session + ".json")));
         List<JsonNode> messages = new ArrayList<>();
         described.get("messages").forEach(messages::add);
-        // The JSON keeps all requests first, then all responses; so does the hex within each direction.
+        // The JSON lists all requests first, then all responses; the hex file has the same order within each direction.
         Map<Long, RpcCommand> commands = new LinkedHashMap<>();
-        int unit = 0;
+        int frame = 0;
         for (String line : byDirection(Files.readAllLines(VECTORS.resolve(session + ".hex")))) {
-            JsonNode message = messages.get(unit++);
+            JsonNode message = messages.get(frame++);
             Bytes bytes = Bytes.hex(line.substring(2).strip());
             MsgPackReader in = new MsgPackReader(bytes);
             MsgPackWriter out = new MsgPackWriter(Encoding.MODERN);
@@ -82,7 +82,7 @@ class RpcVectorsTest {
             assertThat(in.remaining()).isZero();
             assertThat(out.toBytes()).isEqualTo(bytes);
         }
-        assertThat(unit).isEqualTo(messages.size());
+        assertThat(frame).isEqualTo(messages.size());
     }
 
     private static RpcBody bodyOf(RpcCommand command, MsgPackReader in) {
@@ -125,15 +125,15 @@ class RpcVectorsTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3, 4})
-    void hostileBytesAreRefusedAndNeverCrash(long seed) throws IOException {
+    void mutatedBytesAreDecodedOrRejected(long seed) throws IOException {
         var random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
-        List<byte[]> units = new ArrayList<>();
+        List<byte[]> frames = new ArrayList<>();
         for (String session : sessions())
             for (String line : Files.readAllLines(VECTORS.resolve(session + ".hex")))
-                units.add(Bytes.hex(line.substring(2).strip()).array());
-        int refused = 0;
+                frames.add(Bytes.hex(line.substring(2).strip()).array());
+        int rejected = 0;
         for (int round = 0; round < 20_000; round++) {
-            byte[] bytes = units.get(random.nextInt(units.size())).clone();
+            byte[] bytes = frames.get(random.nextInt(frames.size())).clone();
             for (int flips = 1 + random.nextInt(4); flips > 0; flips--)
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             if (random.nextInt(8) == 0) bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
@@ -143,12 +143,12 @@ class RpcVectorsTest {
                         RecordCodec.read(RpcFrames.Request.class, in).command());
                 if (command != null) command.readRequest(in);
             } catch (MalformedMessageException e) {
-                refused++;
+                rejected++;
             } catch (RuntimeException e) {
                 throw new AssertionError(Bytes.of(bytes).toHex(), e);
             }
         }
-        assertThat(refused).isGreaterThan(1_000);
+        assertThat(rejected).isGreaterThan(1_000);
     }
 
     static {

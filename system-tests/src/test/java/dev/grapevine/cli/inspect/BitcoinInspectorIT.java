@@ -1,0 +1,72 @@
+package dev.grapevine.cli.inspect;
+
+import java.time.Duration;
+import static dev.grapevine.system.Conditions.within;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.bitcoin.BitcoinCommand;
+import dev.grapevine.bitcoin.Propagation;
+import dev.grapevine.bitcoin.node.BitcoinNode;
+import dev.grapevine.bitcoin.wire.Block;
+import dev.grapevine.bitcoin.wire.Header;
+import dev.grapevine.bitcoin.wire.Network;
+import dev.grapevine.bitcoin.wire.Transaction;
+import dev.grapevine.core.Address;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Inspects one of our own nodes; {@code BitcoinPeersIT} covers interoperability with real ones. */
+@Timeout(60)
+class BitcoinInspectorIT {
+    private static Block block() {
+        String nullOutpoint = "00".repeat(32) + "ffffffff";
+        Transaction coinbase = Transaction.of(HexFormat.of()
+                .parseHex("0100000001" + nullOutpoint + "025100" + "ffffffff" + "01" + "00f2052a01000000" + "0151"
+                        + "00000000"));
+        Header genesis = Network.REGTEST.genesis();
+        int nonce = 0;
+        while (true) {
+            Header header = Header.of(4, genesis.hash(), coinbase.id(), genesis.time() + 1, genesis.bits(), nonce++);
+            if (header.hasProofOfWork()) return new Block(header, List.of(coinbase));
+        }
+    }
+
+    @Test
+    void showsNodesAndWhoAnnouncesABlock() throws Exception {
+        Address closedAddress;
+        try (BitcoinNode node = BitcoinNode.start(Network.REGTEST, Address.loopback(0), settings -> settings);
+                BitcoinInspector inspector = new BitcoinInspector(node.address(), Network.REGTEST, false)) {
+            closedAddress = node.address();
+            InspectionSnapshot quiet = inspector.snapshot();
+            assertThat(quiet.members()).singleElement().satisfies(item -> {
+                assertThat(item.status()).isEqualTo("alive");
+                assertThat(item.tags()).containsEntry("agent", "/Grapevine:0.1.0/");
+            });
+            assertThat(quiet.events()).isEmpty();
+            Block block = block();
+            node.command(new BitcoinCommand.SendBlock(block)).join();
+            InspectionSnapshot view = within(Duration.ofSeconds(50)).until(inspector::snapshot, latest -> !latest.events().isEmpty());
+            assertThat(view.events()).singleElement().satisfies(item -> {
+                assertThat(item.kind()).isEqualTo("block");
+                assertThat(item.subject()).isEqualTo(block.header().hash().toString());
+                assertThat(item.evidence()).singleElement().asString().contains(node.address() + " announced it");
+            });
+            ClusterEvent first = view.events().getFirst();
+            long later = Instant.parse(first.time()).toEpochMilli() + 1;
+            List<Propagation.Observation> announcements =
+                    List.of(new Propagation.Observation(node.address(), Propagation.Form.INV, 0));
+            Propagation again = new Propagation(block.header().hash(), true, 0, later, announcements, 0, null, List.of(), "");
+            assertThat(inspector.toEvent(again, 1).time())
+                    .as("after the node has read its clock again")
+                    .isEqualTo(first.time());
+        }
+        try (BitcoinInspector inspector = new BitcoinInspector(closedAddress, Network.REGTEST, false)) {
+            assertThatThrownBy(inspector::snapshot).hasMessageContaining(closedAddress + " does not respond: connection refused");
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.grapevine.cli.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.agent.http.ApiServer;
+import dev.grapevine.agent.http.Browser;
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import redis.clients.jedis.Jedis;
+
+/** Tests the dashboard of {@code inspect}, live and as a report file. */
+@Timeout(120)
+class InspectorDashboardIT {
+    private static InspectionSnapshot view(MemberInfo... members) {
+        return new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(members), List.of(), List.of(), List.of());
+    }
+
+    private static MemberInfo seen(String name, String status, String role) {
+        return new MemberInfo(name, "10.0.0.1:1", status, Map.of("role", role));
+    }
+
+    @Test
+    void aBrowserShowsARealClusterLiveAndFromAReport(@TempDir Path folder) throws Exception {
+        Path report = folder.resolve("report.html");
+        try (RedisServers lab = new RedisServers();
+                Browser browser = new Browser(folder.resolve("browser"))) {
+            List<Jedis> masters = lab.cluster();
+            String first = RedisServers.addressOf(masters.get(0)).toString();
+            String victim = RedisServers.addressOf(masters.get(1)).toString();
+            try (RunningInspector inspector = new RunningInspector("redis", first, "--report", report.toString())) {
+                browser.open(inspector.address + "/");
+                browser.awaitText("#members", "slots=5000-9999");
+                browser.awaitText("#views-hint", "All 3 members");
+                lab.kill(masters.get(1));
+                browser.awaitText("#events", victim + " failed");
+                browser.awaitText("#views", "failed");
+                browser.awaitText("#silent", victim);
+                browser.awaitText("#remarks", "Uncovered: slots 5000-9999");
+                assertThat(browser.parts()).isEqualTo("remarks-part members-part events-part views-part");
+                lab.kill(masters.get(0));
+                browser.awaitText("#trouble", first);
+            }
+            browser.open(report.toUri().toString());
+            browser.awaitText("#summary", "2 alive");
+            browser.awaitText("#events", victim + " failed");
+            browser.run("document.querySelector('#members button').click()");
+            browser.awaitText("#why", "lists it as failed");
+
+            String hostile = "</script><b>?%/x";
+            List<MemberInfo> many = new ArrayList<>(List.of(seen(hostile, "failed", "web")));
+            for (int i = 1; i < 1_000; i++)
+                many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
+            List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
+            Files.writeString(
+                    report,
+                    InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
+            browser.open(report.toUri().toString());
+            browser.awaitText("#summary", "1 failed, 999 alive");
+            assertThat(browser.run("'' + document.querySelectorAll('#map .dot').length"))
+                    .isEqualTo("999");
+            browser.run("document.querySelector('#members-rest button').click()");
+            browser.awaitText("#members", "m999");
+            browser.run("document.querySelector('#members button').click()");
+            browser.awaitText("#why", hostile);
+            browser.awaitText("#why", "failed in the view of m1");
+        }
+    }
+
+    @Test
+    void thePortHasTheRulesOfAnAgent() throws Exception {
+        InspectorApi api = new InspectorApi();
+        assertThatThrownBy(() -> api.listen(new InetSocketAddress("0.0.0.0", 0), Map.of()))
+                .hasMessageContaining("GRAPEVINE_HTTP_TOKEN");
+        try (ApiServer port = api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
+            HttpRequest.Builder stranger = HttpRequest.newBuilder(URI.create(port.address() + "/v1/members"));
+            HttpRequest.Builder user = stranger.copy().header("X-Consul-Token", "t");
+            assertThat(status(user)).as("it never says that there is nobody").isEqualTo(503);
+            api.update(view(seen("a", "alive", "web")));
+            assertThat(status(user)).isEqualTo(200);
+            assertThat(status(stranger)).isEqualTo(403);
+            assertThat(status(user.copy().header("Origin", "http://elsewhere.example")))
+                    .isEqualTo(403);
+            assertThat(status(user.copy().POST(BodyPublishers.noBody()))).isEqualTo(405);
+        }
+    }
+
+    private static int status(HttpRequest.Builder request) throws Exception {
+        try (HttpClient http = HttpClient.newHttpClient()) {
+            return http.send(request.build(), BodyHandlers.discarding()).statusCode();
+        }
+    }
+
+    @Test
+    void whatDiffersBetweenTwoLooksBecomesAnEvent() throws Exception {
+        ArrayDeque<InspectionSnapshot> looks = new ArrayDeque<>(List.of(
+                view(seen("a", "alive", "web"), seen("b", "suspect", "web"), seen("c", "failed", "web")),
+                view(seen("a", "alive", "db"), seen("b", "alive", "web"), seen("d", "alive", "web"))));
+        SnapshotDiff differences = new SnapshotDiff(looks::remove);
+        assertThat(differences.snapshot().events()).isEmpty();
+        List<ClusterEvent> events = differences.snapshot().events();
+        assertThat(events)
+                .extracting(each -> each.subject() + " " + each.kind())
+                .containsExactly("a updated", "b refuted", "d joined", "c reaped");
+        assertThat(events.getFirst().evidence()).containsExactly("role was 'web', now 'db'");
+    }
+}

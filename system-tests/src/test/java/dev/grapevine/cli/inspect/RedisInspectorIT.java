@@ -1,0 +1,234 @@
+package dev.grapevine.cli.inspect;
+
+import java.time.Duration;
+import static dev.grapevine.system.Conditions.within;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import dev.grapevine.agent.http.ClusterEvent;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+import dev.grapevine.cli.inspect.RedisInspector.NodeLine;
+import dev.grapevine.core.Address;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import redis.clients.jedis.DefaultJedisClientConfig;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.RedisClusterClient;
+
+/** Inspects clusters of real Redis servers, both as a client and as an observer on the bus. */
+@Timeout(120)
+class RedisInspectorIT {
+    @AutoClose
+    private final RedisServers servers;
+
+    private final RedisInspector inspector = new RedisInspector(
+            DefaultJedisClientConfig.builder().autoNegotiateProtocol(false).build());
+
+    RedisInspectorIT() throws Exception {
+        servers = new RedisServers(executable());
+    }
+
+    /** Returns the server to test against. */
+    String executable() throws Exception {
+        return "redis-server";
+    }
+
+    private InspectionSnapshot await(Jedis node, Predicate<InspectionSnapshot> condition) {
+ return within(Duration.ofSeconds(90)).until(() -> inspector.snapshot(RedisServers.addressOf(node)), condition);
+    }
+
+    @Test
+    void showsSlotsFailuresAndViews() throws Exception {
+        Jedis lone = servers.start();
+        assertThat(inspector.snapshot(RedisServers.addressOf(lone)).warnings()).containsExactly("16384 of 16384 slots have no owner.");
+        List<Jedis> masters = servers.cluster();
+        Jedis a = masters.get(0);
+        Jedis b = masters.get(1);
+        InspectionSnapshot healthy = await(
+                masters.get(2),
+                view -> view.members().size() == 3 && view.warnings().isEmpty());
+        assertThat(healthy.members()).extracting(MemberInfo::status).containsOnly("alive");
+        assertThat(healthy.members()).anySatisfy(item -> assertThat(item.tags()).containsEntry("slots", "5000-9999"));
+
+        String victim = RedisServers.addressOf(b).toString();
+        a.clusterSetSlotMigrating(93, b.clusterMyId());
+        assertThat(inspector.snapshot(RedisServers.addressOf(b)).warnings())
+                .containsExactly(RedisServers.addressOf(a) + " is moving slots to " + victim + ": 93.");
+        a.clusterSetSlotStable(93);
+
+        b.aclSetUser("default", "-cluster|forget");
+        assertThatThrownBy(() -> new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), item -> {}))
+                .hasMessageContainingAll(victim, "CLUSTER FORGET");
+        assertThat(a.clusterNodes().lines()).as("it has not joined").hasSize(3);
+
+        servers.kill(b);
+        InspectionSnapshot broken = await(
+                a,
+                view -> view.warnings().contains("Uncovered: slots 5000-9999 of " + victim + ", which has failed.")
+                        && view.views().stream()
+                                .filter(item -> item.error().isEmpty())
+                                .allMatch(item -> item.suspicions().equals(Map.of(victim, "failed"))));
+        assertThat(broken.views())
+                .filteredOn(item -> !item.error().isEmpty())
+                .flatExtracting(MemberView::members)
+                .containsExactly(victim);
+        assertThatThrownBy(() -> inspector.snapshot(RedisServers.addressOf(b))).hasMessageContaining(victim);
+    }
+
+    @Test
+    void anObserverReportsEachFailoverStepAndLeavesNoTrace() throws Exception {
+        List<Jedis> masters = servers.cluster();
+        Jedis a = masters.get(0);
+        Jedis b = masters.get(1);
+        Jedis second = servers.replicate(b);
+        String victim = RedisServers.addressOf(second).toString();
+        String successor = RedisServers.addressOf(b).toString();
+        List<String> warnings = new ArrayList<>();
+        try (RedisObserver observer = new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), warnings::add)) {
+            RedisServers.await(() -> observer.snapshot().members().size() == 5);
+            RedisServers.await(() -> observer.snapshot().warnings().isEmpty());
+            for (Jedis item : List.of(a, b, second))
+                RedisServers.await(() -> item.clusterInfo().contains("known_nodes:5"));
+            // Clients that know only the observer find the owners of their keys.
+            try (RedisClusterClient client = RedisClusterClient.create(observer.clientPort())) {
+                client.set("foo", "bar");
+                assertThat(client.get("foo")).isEqualTo("bar");
+            }
+
+            // A manual failover, followed by a crash of the new master.
+            second.clusterFailover();
+            RedisServers.await(() -> lastEvent(observer, "promoted") != null);
+            assertThat(lastEvent(observer, "promoted").subject()).isEqualTo(victim);
+            assertThat(String.join("\n", lastEvent(observer, "promoted").evidence()))
+                    .contains("requests votes to replace " + successor);
+            RedisServers.await(() -> b.info("replication").contains("master_link_status:up"));
+
+            servers.kill(second);
+            RedisServers.await(() -> lastEvent(observer, "promoted").subject().equals(successor));
+            assertThat(observer.snapshot().events())
+                    .filteredOn(item -> List.of(victim, successor).contains(item.subject()))
+                    .extracting(ClusterEvent::kind)
+                    .containsSubsequence("suspected", "failed", "votes-requested", "slots-moved", "promoted");
+            assertThat(lastEvent(observer, "promoted").subject()).isEqualTo(successor);
+            assertThat(String.join("\n", lastEvent(observer, "promoted").evidence()))
+                    .containsSubsequence("suspects " + victim, victim + " is marked as failed", "requests votes to replace " + victim);
+            RedisServers.await(() -> observer.snapshot().warnings().stream().noneMatch(item -> item.contains("slots")));
+        }
+        for (Jedis item : List.of(a, masters.get(2), b))
+            assertThat(item.clusterNodes().lines()).hasSize(4);
+        assertThat(warnings).singleElement().asString().contains(victim, "CLUSTER FORGET");
+    }
+
+    private static ClusterEvent lastEvent(RedisObserver observer, String kind) {
+        return observer.snapshot().events().stream()
+                .filter(item -> item.kind().equals(kind))
+                .reduce((before, last) -> last)
+                .orElse(null);
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // as in the command
+    void anObserverJoinsOverTls(@TempDir Path folder) throws Exception {
+        
+        TestKeys keys = TestKeys.in(folder);
+        Path key = pem(
+                folder,
+                "PRIVATE KEY",
+                keys.store().getKey("a", TestKeys.PASSWORD.toCharArray()).getEncoded());
+        Path certificate =
+                pem(folder, "CERTIFICATE", keys.store().getCertificate("a").getEncoded());
+        int port;
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+        Jedis server = servers.start(
+                "--tls-port",
+                "" + port,
+                "--tls-cluster",
+                "yes",
+                "--tls-key-file",
+                "" + key,
+                "--tls-cert-file",
+                "" + certificate,
+                "--tls-ca-cert-file",
+                "" + certificate);
+        server.clusterAddSlotsRange(0, 16_383);
+        SSLContext before = SSLContext.getDefault();
+        SSLContext.setDefault(keys.context()); // as if the JVM had been started with this key store
+        try {
+            RedisInspector encrypted = new RedisInspector(DefaultJedisClientConfig.builder()
+                    .autoNegotiateProtocol(false)
+                    .ssl(true)
+                    .build());
+            joinAndLeave(encrypted, server, new HostAndPort("127.0.0.1", port), Address.loopback(0));
+        } finally {
+            SSLContext.setDefault(before);
+        }
+    }
+
+    @Test
+    void anObserverJoinsOverIpv6() throws Exception {
+        Jedis server = servers.start("--bind", "127.0.0.1", "::1");
+        server.clusterAddSlotsRange(0, 16_383);
+        HostAndPort address = HostAndPort.from("[::1]:" + RedisServers.addressOf(server).getPort());
+        joinAndLeave(inspector, server, address, Address.ipv4(0, 0));
+        assertThat(inspector.snapshot(address).members()).extracting(MemberInfo::name).containsExactly(address.toString());
+
+        NodeLine lost = new NodeLine("id", ":0", 0, List.of("master", "noaddr"), "-", 1, List.of());
+        assertThat(RedisInspector.names(address, List.of(lost))).containsExactly(Map.entry("id", "id"));
+    }
+
+    @Test
+    void anObserverNeverLogsInAtANodeThatTheClusterDoesNotList() throws Exception {
+        Jedis member = servers.start();
+        Jedis outsider = servers.start();
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        String name = RedisServers.addressOf(outsider).toString();
+        try (RedisObserver observer = new RedisObserver(inspector, RedisServers.addressOf(member), Address.loopback(0), warnings::add)) {
+            try (Jedis client = new Jedis(observer.clientPort())) {
+                client.clusterMeet("127.0.0.1", RedisServers.addressOf(outsider).getPort());
+            }
+            RedisServers.await(() -> observer.snapshot().members().stream()
+                    .anyMatch(item -> item.name().equals(name) && item.status().equals("alive")));
+            outsider.configResetStat();
+        }
+        assertThat(outsider.info("stats")).contains("total_connections_received:0");
+        assertThat(warnings).singleElement().asString().contains(name, "CLUSTER FORGET");
+        assertThat(member.clusterNodes().lines()).hasSize(1);
+    }
+
+    private static void joinAndLeave(RedisInspector inspector, Jedis server, HostAndPort address, Address bindAddress) throws Exception {
+        List<String> warnings = new ArrayList<>();
+        try (RedisObserver observer = new RedisObserver(inspector, address, bindAddress, warnings::add)) {
+            assertThat(observer.snapshot().members()).hasSize(2);
+            assertThat(server.clusterNodes().lines())
+                    .hasSize(2)
+                    .allMatch(item -> item.contains("master") && item.contains(" connected"));
+        }
+        assertThat(server.clusterNodes().lines()).hasSize(1);
+        assertThat(warnings).isEmpty();
+    }
+
+    private static Path pem(Path folder, String kind, byte[] content) throws IOException {
+        return Files.writeString(
+                folder.resolve(kind.replace(' ', '-')),
+                "-----BEGIN " + kind + "-----\n" + Base64.getMimeEncoder().encodeToString(content) + "\n-----END "
+                        + kind + "-----\n");
+    }
+}

@@ -1,0 +1,158 @@
+package dev.grapevine.cli.inspect;
+
+import dev.grapevine.system.Prerequisites;
+import java.time.Duration;
+import static dev.grapevine.system.Conditions.within;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisConnectionException;
+
+/** Runs real Redis servers on loopback for the duration of a test. */
+final class RedisServers implements AutoCloseable {
+    static final int BUS_OFFSET = 10_000;
+    private static final int SLOTS = 16_384;
+    private static final int MAX_PORT = 55_000; // the bus port is 10,000 higher
+
+    private final String executable;
+    private final List<String> options;
+    private final Path folder;
+    private final Map<Jedis, Process> servers = new LinkedHashMap<>();
+
+    /** Uses the installed {@code redis-server}. Skips the test if there is none, or fails it in CI. */
+    RedisServers() throws IOException {
+        this("redis-server");
+    }
+
+    /** Uses {@code executable}, and starts every server with the extra {@code options}. */
+    RedisServers(String executable, String... options) throws IOException {
+        Prerequisites.requireProgram(executable, "Debian package redis-server");
+        this.executable = executable;
+        this.options = List.of(options);
+        folder = Files.createTempDirectory("redis");
+    }
+
+    /**
+     * Starts a server without slots.
+     *
+     * @param extraOptions extra options
+     */
+    Jedis start(String... extraOptions) throws IOException, InterruptedException {
+        int port;
+        do {
+            try (ServerSocket free = new ServerSocket(0)) {
+                port = free.getLocalPort();
+            }
+        } while (port > MAX_PORT || !isFree(port + BUS_OFFSET));
+        Path directory = Files.createDirectory(folder.resolve("" + port));
+        List<String> command = new ArrayList<>(List.of(
+                executable,
+                "--port",
+                "" + port,
+                "--bind",
+                "127.0.0.1",
+                "--dir",
+                "" + directory,
+                "--logfile",
+                directory.resolve("log").toString()));
+        command.addAll(List.of("--cluster-enabled", "yes", "--cluster-port", "" + (port + BUS_OFFSET)));
+        command.addAll(List.of("--cluster-node-timeout", "1000", "--save", "", "--repl-diskless-sync-delay", "0"));
+        command.addAll(options);
+        command.addAll(List.of(extraOptions));
+        Process server = new ProcessBuilder(command)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        Jedis client = new Jedis("127.0.0.1", port);
+        servers.put(client, server);
+        await(() -> {
+            assertThat(server.isAlive()).as("the server runs").isTrue();
+            try {
+                return client.ping().equals("PONG");
+            } catch (JedisConnectionException e) {
+                return false;
+            }
+        });
+        return client;
+    }
+
+    /** Starts three masters with the slots 0-4999, 5000-9999 and the rest. */
+    List<Jedis> cluster() throws IOException, InterruptedException {
+        return cluster(3);
+    }
+
+    /** Starts a cluster of {@code size} masters that share the slots. */
+    List<Jedis> cluster(int size) throws IOException, InterruptedException {
+        List<Jedis> masters = new ArrayList<>();
+        for (int i = 0; i < size; i++) masters.add(start());
+        int slot = 0;
+        int epoch = 0;
+        for (Jedis master : masters) {
+            int last = epoch == size - 1 ? SLOTS - 1 : slot + 15_000 / size - 1;
+            master.clusterAddSlotsRange(slot, last);
+            master.clusterSetConfigEpoch(++epoch);
+            slot = last + 1;
+        }
+        for (Jedis master : masters.subList(1, size)) masters.getFirst().clusterMeet("127.0.0.1", addressOf(master).getPort());
+        await(() -> masters.stream().allMatch(master -> master.clusterInfo().contains("cluster_state:ok")));
+        return masters;
+    }
+
+    /** Adds a replica and waits until it has its master's data. */
+    Jedis replicate(Jedis master) throws IOException, InterruptedException {
+        Jedis replica = start();
+        master.clusterMeet("127.0.0.1", addressOf(replica).getPort());
+        String id = master.clusterMyId();
+        await(() -> replica.clusterNodes().contains(id));
+        replica.clusterReplicate(id);
+        await(() -> replica.info("replication").contains("master_link_status:up"));
+        return replica;
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port)) {
+            return socket.isBound();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    void kill(Jedis client) throws InterruptedException {
+        Process server = servers.get(client);
+        if (server != null) server.destroyForcibly().waitFor();
+    }
+
+    /** Returns a server's log. */
+    String log(Jedis client) throws IOException {
+        return Files.readString(folder.resolve(addressOf(client).getPort() + "/log"));
+    }
+
+    static HostAndPort addressOf(Jedis client) {
+        return client.getConnection().getHostAndPort();
+    }
+
+    static void await(BooleanSupplier condition) {
+        within(Duration.ofSeconds(90)).until(condition::getAsBoolean);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Process item : servers.values()) item.destroyForcibly().onExit().join();
+        List<Path> files = new ArrayList<>();
+        try (var all = Files.walk(folder)) {
+            all.forEach(files::addFirst);
+        }
+        for (Path item : files) Files.delete(item);
+    }
+}

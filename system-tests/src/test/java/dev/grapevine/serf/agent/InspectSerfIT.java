@@ -1,0 +1,70 @@
+package dev.grapevine.serf.agent;
+
+import static dev.grapevine.system.Conditions.within;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.cli.Main;
+import dev.grapevine.cli.inspect.RunningInspector;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Checks that {@code grapevine inspect serf} sees the agents' views without becoming a member. */
+@Tag("serf")
+@Timeout(300)
+class InspectSerfIT {
+    private static final String KEY = "AAECAwQFBgcICQoLDA0ODw==";
+
+    @AutoClose
+    private final LoopbackAgents lab = new LoopbackAgents();
+
+    @ParameterizedTest
+    @EnumSource(SerfProcess.Kind.class)
+    void inspectsAnEncryptedCluster(SerfProcess.Kind kind, @TempDir Path folder) throws Exception {
+        SerfProcess first = lab.start(kind, "first", "-encrypt=" + KEY, "-tag=role=web", "-profile=local");
+        SerfProcess second = lab.start(kind, "second", "-encrypt=" + KEY, "-join=" + lab.ip(1), "-profile=local");
+        first.awaitStatus("second", "alive", Duration.ofSeconds(60));
+        Path key = Files.writeString(folder.resolve("key"), KEY);
+        assertThat(inspect(lab.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
+
+        try (RunningInspector inspector = new RunningInspector("serf", lab.ip(1), "--key-file", key.toString())) {
+            // A ping that times out on a busy machine is repeated after half a minute.
+            within(Duration.ofMinutes(2)).until(() -> !inspector.await("/v1/members", "second").contains("\"rttMillis\":null"));
+            JsonNode members = JsonMapper.shared().readTree(inspector.await("/v1/members", "second"));
+            assertThat(members.findValues("rttMillis"))
+                    .extracting(rtt -> rtt.asDouble() > 0)
+                    .containsExactly(false, true);
+            second.close();
+            first.awaitStatus("second", "failed", Duration.ofSeconds(120));
+            inspector.await("/v1/why/second", "failed: " + lab.ip(1) + ":7946 lists it as failed");
+        }
+        assertThat(inspect(lab.ip(1), key)).contains("1 failed", "Membership views");
+        assertThat(first.members()).as("the inspector is not a member").hasSize(2);
+    }
+
+    private static String inspect(String address, Path key) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int code = Main.run(
+                new PrintWriter(out),
+                new PrintWriter(err),
+                "inspect",
+                "serf",
+                address,
+                "--once",
+                "--key-file",
+                key.toString());
+        assertThat(code).as(err.toString()).isZero();
+        return out.toString();
+    }
+}

@@ -1,0 +1,82 @@
+package dev.grapevine.serf.agent;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Runs agents on distinct loopback addresses and stops them all at the end. */
+final class LoopbackAgents implements AutoCloseable {
+    private static final int GOSSIP_PORT = 7946;
+
+    final Path folder;
+    private final String network;
+    private final ArrayDeque<SerfProcess> started = new ArrayDeque<>();
+    private int lastHost;
+
+    /** Requires Serf to be installed. */
+    LoopbackAgents() {
+        SerfProcess.requireSerf();
+        try {
+            folder = Files.createTempDirectory("serf-lab");
+            network = freeNetwork();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static String freeNetwork() throws IOException {
+        while (true) {
+            ThreadLocalRandom random = ThreadLocalRandom.current();
+            String network = "127." + random.nextInt(64, 250) + "." + random.nextInt(1, 250) + ".";
+            try (ServerSocket probe = new ServerSocket(GOSSIP_PORT, 1, InetAddress.getByName(network + 1))) {
+                if (probe.isBound()) return network;
+            } catch (java.net.BindException e) {
+                // in use by another test
+            }
+        }
+    }
+
+    /** Returns the address of the n-th agent, counting from 1. */
+    String ip(int host) {
+        return network + host;
+    }
+
+    /** Starts an agent on the next address. */
+    SerfProcess start(SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        return startAt(++lastHost, kind, name, flags);
+    }
+
+    /** Starts an agent on the n-th address, which must be free. */
+    SerfProcess startAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        lastHost = Math.max(lastHost, host);
+        return launchAt(host, kind, name, flags).awaitUp();
+    }
+
+    /** Starts an agent on the next address, without waiting for it. */
+    SerfProcess launch(SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        return launchAt(++lastHost, kind, name, flags);
+    }
+
+    private SerfProcess launchAt(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
+        SerfProcess process = SerfProcess.start(kind, name, ip(host), freePort(), folder.resolve(name + ".log"), flags);
+        started.add(process);
+        return process;
+    }
+
+    /** Returns a loopback port that is currently free. */
+    static int freePort() throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            return probe.getLocalPort();
+        }
+    }
+
+    @Override
+    public void close() {
+        for (SerfProcess process : started) process.close();
+    }
+}

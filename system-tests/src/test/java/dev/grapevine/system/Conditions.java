@@ -1,0 +1,25 @@
+package dev.grapevine.system;
+
+import java.time.Duration;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/** The Awaitility settings for tests that wait for other processes. */
+public final class Conditions {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(Long.getLong("poll.millis", 50));
+
+    private Conditions() {}
+
+    /**
+     * Returns a wait that polls on the test's thread, since many clients are not thread-safe, and ignores uncaught
+     * exceptions in other threads, which may belong to a concurrent test.
+     */
+    public static ConditionFactory within(Duration timeout) {
+        return Awaitility.await()
+                .atMost(timeout)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(POLL_INTERVAL)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions();
+    }
+}
