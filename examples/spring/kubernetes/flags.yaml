@@ -57,7 +57,7 @@ spec:
           env:
             - {name: GRAPEVINE_BIND, value: "0.0.0.0:7946"}
             - {name: GRAPEVINE_SEEDS, value: flags-members}
-            - name: GRAPEVINE_KEY
+            - name: GRAPEVINE_ENCRYPTION_KEY
               valueFrom:
                 secretKeyRef: {name: flags, key: grapevine-key}
           ports:

@@ -69,65 +69,61 @@ final class EventLogger {
             case PathBroken broken ->
                 write(
                         broken.restored() ? Level.INFO : Level.WARN,
-                        broken.member().name() + " answers by "
-                                + (broken.restored() ? "" : "one path only, not by ")
-                                + broken.probeType().name().toLowerCase(Locale.ROOT)
-                                + (broken.restored() ? " again" : ""));
+                        broken.probeType() + " probes to " + broken.member().name() + (broken.restored() ? " succeed again" : " fail, but it is reachable another way"));
             case Isolated isolated ->
                 write(
                         Level.WARN,
-                        "nobody has answered for " + seconds(isolated.silentNanos())
-                                + ": this node may be cut off, or its seeds do not run");
+                        "no packets received for " + seconds(isolated.silentNanos())
+                                + ": this node may be partitioned, or its seeds are down");
             case Rejoined rejoined ->
                 write(
                         Level.INFO,
-                        rejoined.from() + " answers after " + seconds(rejoined.silentNanos()) + " of silence");
+                        rejoined.from() + " responded after " + seconds(rejoined.silentNanos()) + " of silence");
             case SelfPreservationStarted started ->
                 write(
                         Level.WARN,
                         started.suspects() + " of " + started.viewSize()
-                                + " members cannot be reached: none is removed until this is over");
+                                + " members are unreachable; self-preservation suspends failure declarations");
             case SelfPreservationEnded ended ->
-                write(Level.INFO, "members can be reached again after " + seconds(ended.durationNanos()));
+                write(Level.INFO, "self-preservation ended after " + seconds(ended.durationNanos()));
             case NameConflict conflict -> write(Level.ERROR, conflict.message());
             case Quarantined quarantined ->
                 write(
                         Level.WARN,
-                        "the others found this node failed " + quarantined.failures()
-                                + " times: it returns when it has been well for "
+                        "this node was declared failed " + quarantined.failures()
+                                + " times and is quarantined until it has been healthy for "
                                 + seconds(quarantined.holdDownNanos()));
             case Paused paused
             when paused.pauseNanos() >= WINDOW_NANOS ->
                 write(
                         Level.WARN,
-                        "this process did not run for " + seconds(paused.pauseNanos())
-                                + " (garbage collection, a suspended machine, too little processor time)");
+                        "this process was paused for " + seconds(paused.pauseNanos())
+                                + " (GC, host suspension or CPU starvation)");
             case PacketsRejected rejected -> write(Level.WARN, message(rejected));
             case TopicEvent.Lost lost ->
                 write(
                         Level.WARN,
-                        "messages " + lost.first() + " to " + lost.last() + " of "
-                                + lost.publisher().origin() + " on the topic "
-                                + lost.publisher().topic() + " are lost here");
+                        "lost messages " + lost.first() + " to " + lost.last() + " from " + lost.publisher().origin() + " on topic "
+                                + lost.publisher().topic() );
             case TopicEvent.Missed missed ->
                 write(
                         Level.WARN,
-                        "this node was away for " + seconds(missed.outageNanos())
-                                + ": nobody remembers any more which messages it has missed");
+                        "this node was disconnected for " + seconds(missed.outageNanos())
+                                + " and may have missed topic messages that are no longer tracked");
             default -> {}
         }
     }
 
     private static String message(PacketsRejected rejected) {
         String problem = switch (rejected.reason()) {
-            case UNKNOWN_KEY -> "are sealed with a key that this node does not have";
-            case DECRYPTION_FAILED -> "are forged or damaged, or their key differs from ours";
-            case ENCRYPTION_MISMATCH -> "are sealed where this node speaks in clear, or the other way round";
-            case OTHER_CLUSTER -> "belong to a cluster of another name";
-            case UNKNOWN_VERSION -> "speak another version of the protocol";
-            default -> "cannot be read (" + rejected.reason() + ")";
+            case UNKNOWN_KEY -> "encrypted with an unknown key";
+            case DECRYPTION_FAILED -> "decryption failed (forged, corrupt or wrong key)";
+            case ENCRYPTION_MISMATCH -> "one side is encrypted and the other is plaintext";
+            case OTHER_CLUSTER -> "different cluster name";
+            case UNKNOWN_VERSION -> "unsupported protocol version";
+            default -> "malformed (" + rejected.reason() + ")";
         };
-        return "packets from " + rejected.from() + " " + problem + "; " + rejected.packets() + " dropped";
+        return "dropped " + rejected.packets() + " packets from " + rejected.from() + ": " + problem;
     }
 
     private void onMemberChanged(MemberChanged change) {
@@ -151,7 +147,7 @@ final class EventLogger {
                         + change.evidence().reason()
                         + (source.isEmpty() || source.equals(name) || source.equals(self)
                                 ? ""
-                                : " (says " + source + ")"));
+                                : " (reported by " + source + ")"));
     }
 
     /** Flushes batched joins and the count of suppressed lines. Called after every input. */
@@ -161,7 +157,7 @@ final class EventLogger {
         if (now - windowNanos < WINDOW_NANOS) return;
         windowNanos = now;
         written = 0;
-        if (suppressed > 0) add(Level.INFO, suppressed + " more lines like these were left out");
+        if (suppressed > 0) add(Level.INFO, suppressed + " log lines were suppressed");
         suppressed = 0;
         if (!joined.isEmpty()) logJoins();
     }

@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import org.awaitility.Awaitility;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
@@ -11,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Shared by the tests of real clusters. */
+/** Helpers for tests with nodes on real sockets. */
 final class Clusters {
     /** A generous timeout: only failing tests wait that long. */
-    static final Duration SOON = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private Clusters() {}
 
@@ -27,7 +28,7 @@ final class Clusters {
     }
 
     static Predicate<List<Member>> knows(String name, Status status) {
-        return members -> members.stream().anyMatch(each -> each.name().equals(name) && each.status() == status);
+        return members -> members.stream().anyMatch(member -> member.name().equals(name) && member.status() == status);
     }
 
     static BlockingQueue<String> rumors(Grapevine node) {
@@ -37,21 +38,15 @@ final class Clusters {
     }
 
     static String next(BlockingQueue<String> received) throws InterruptedException {
-        String rumor = received.poll(SOON.toMillis(), TimeUnit.MILLISECONDS);
-        if (rumor == null) throw new AssertionError("no rumor within " + SOON);
+        String rumor = received.poll(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        if (rumor == null) throw new AssertionError("no rumor within " + TIMEOUT);
         return rumor;
     }
 
-    /** Polls until the condition holds, for counters that do not report changes. */
-    static void eventually(String what, BooleanSupplier condition) throws InterruptedException {
-        long until = System.nanoTime() + SOON.toNanos();
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > until) throw new AssertionError("not within " + SOON + ": " + what);
-            TimeUnit.MILLISECONDS.sleep(5);
-        }
-    }
+/** Polls until the condition holds. */
+static void eventually(String description, BooleanSupplier condition) { Awaitility.await(description).atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(condition::getAsBoolean); }
 
-    /** How many packets a node dropped because they were bad. */
+    /** Returns the number of packets that a node rejected. */
     static long badPackets(Grapevine node) {
         return node.metrics().entrySet().stream()
                 .filter(counter -> counter.getKey().startsWith("bad_packets_"))

@@ -13,7 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class OwnerTableTest {
-    private static List<Participant> equals(int count) {
+    private static List<Participant> equalParticipants(int count) {
         List<Participant> all = new ArrayList<>();
         for (int i = 0; i < count; i++) all.add(new Participant("node-" + i, 1, "zone-" + i % 3));
         return all;
@@ -37,11 +37,11 @@ class OwnerTableTest {
     void theOwnerIsTheFirstOfAllOwners() {
         Random random = new Random(1);
         for (int step = 0; step < 40; step++) {
-            List<Participant> some = new ArrayList<>();
-            int most = 1 + step % 3;
-            for (Participant each : equals(30))
-                if (random.nextBoolean()) some.add(new Participant(each.name(), 1 + random.nextInt(most), each.zone()));
-            OwnerTable table = new OwnerTable(some);
+            List<Participant> subset = new ArrayList<>();
+            int maxWeight = 1 + step % 3;
+            for (Participant participant : equalParticipants(30))
+                if (random.nextBoolean()) subset.add(new Participant(participant.name(), 1 + random.nextInt(maxWeight), participant.zone()));
+            OwnerTable table = new OwnerTable(subset);
             for (int slot = 0; slot < 300; slot++)
                 assertThat(table.owner(slot)).contains(table.owners(slot, 1).getFirst());
         }
@@ -49,9 +49,9 @@ class OwnerTableTest {
 
     @Test
     void aJoinOrALeaveMovesOnlyKeysOfThatMember() {
-        List<Participant> ten = equals(10);
+        List<Participant> ten = equalParticipants(10);
         OwnerTable before = new OwnerTable(ten);
-        OwnerTable after = new OwnerTable(equals(11));
+        OwnerTable after = new OwnerTable(equalParticipants(11));
         assertThat(moved(before, after)).isEqualTo(slots(after, "node-10"));
         assertThat(moved(before, after) * 11.0 / OwnerTable.SLOTS).isBetween(0.95, 1.05);
         OwnerTable less = new OwnerTable(ten.subList(0, 9));
@@ -65,10 +65,10 @@ class OwnerTableTest {
     }
 
     @Test
-    void copiesGoToDifferentZonesFirst() {
-        OwnerTable table = new OwnerTable(equals(9));
+    void replicasGoToDifferentZonesFirst() {
+        OwnerTable table = new OwnerTable(equalParticipants(9));
         Map<String, String> zones = new HashMap<>();
-        table.participants().forEach(each -> zones.put(each.name(), each.zone()));
+        table.participants().forEach(participant -> zones.put(participant.name(), participant.zone()));
         for (int slot = 0; slot < 1000; slot++) {
             List<String> owners = table.owners(slot, 4);
             assertThat(owners).hasSize(4).doesNotHaveDuplicates();
@@ -80,7 +80,7 @@ class OwnerTableTest {
     }
 
     @Test
-    void nobodyOwnsAnythingWithoutParticipants() {
+    void anEmptyTableHasNoOwners() {
         assertThat(OwnerTable.EMPTY.owner(7)).isEmpty();
         assertThat(OwnerTable.EMPTY.owners(5, 2)).isEmpty();
     }

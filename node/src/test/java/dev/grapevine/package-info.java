@@ -1,3 +1,3 @@
-/** The library on real loopback sockets. */
+/** The public API. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine;

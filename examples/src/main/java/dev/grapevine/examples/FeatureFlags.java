@@ -8,33 +8,33 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Switches that any node of a service can flip and all nodes see. The newest flip wins everywhere. */
+/** Feature flags that any node can set and all nodes read. The last write wins. */
 public final class FeatureFlags {
     private final LwwMap flags;
 
-    /** The flags of the cluster that a node belongs to. */
+    /** Opens the flags of the node's cluster. */
     public FeatureFlags(Grapevine node) {
         this.flags = node.state().lwwMap("flags");
     }
 
-    /** Flips a flag for all nodes; the update tells how far that has come. */
+    /** Sets a flag. Use the result to wait until the write has replicated. */
     public CompletableFuture<WriteResult> set(String name, boolean on) {
         return flags.put(name, Boolean.toString(on));
     }
 
-    /** Whether a flag is on; off for one that nobody has set. */
+    /** Returns whether a flag is on; a flag that was never set is off. */
     public boolean isOn(String name) {
         return flags.getString(name).map(Boolean::parseBoolean).orElse(false);
     }
 
-    /** All flags that were ever set, by name. */
+    /** Returns all flags by name. */
     public Map<String, Boolean> all() {
         Map<String, Boolean> all = new TreeMap<>();
         for (String name : flags.keys()) all.put(name, isOn(name));
         return all;
     }
 
-    /** Two nodes of one process; run with the name of a flag. */
+    /** Runs two nodes in one process. The optional argument is a flag name. */
     public static void main(String[] arguments) {
         String flag = arguments.length > 0 ? arguments[0] : "dark-mode";
         try (Grapevine a = Grapevine.start("a");

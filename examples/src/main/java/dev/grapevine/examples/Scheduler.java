@@ -16,23 +16,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Runs jobs periodically in a cluster, each run on one member. All members know all jobs; a {@link Ring} decides which
- * member runs which. The cluster remembers the last run of each job.
- *
+ * A distributed cron: runs periodic jobs in a cluster, each run on one member. Every member registers all jobs, a
+ * {@link Ring} assigns each job to a member, and an LWW map records each job's last run.
  * <ul>
- *   <li>In calm times, and while members join and leave in order, each run happens exactly once.
- *   <li>A job that moves in order ends its run first; a member that leaves waits up to a minute for that. Other jobs
- *       that move wait as well, so keep runs short.
- *   <li>A member that joins begins its runs when it has caught up with the others.
- *   <li>A run that throws is not repeated.
- *   <li>A member that crashes, is cut off or stands still is replaced after some seconds. Its next runs come late by
- *       that time. A run that it made shortly before, or while it was cut off, can happen a second time.
- *   <li>A run that no member could make before the next one was due is left out.
- *   <li>An owner whose clock is ahead makes runs early. If the clock is set right, they happen again in time.
- *   <li>With more than half of the members gone, nothing runs.
+ * <li>Without failures, including during graceful joins and leaves, each run happens exactly once.
+ * <li>A hand-off waits for a running job; a leaving member waits up to a minute. This also delays the hand-off of other
+ *     jobs, so keep runs short.
+ * <li>A new member runs jobs only after its initial sync.
+ * <li>A run that throws is not retried.
+ * <li>A member that crashes, is partitioned or pauses is replaced after some seconds, which delays its jobs. A run that
+ *     it made shortly before, or while partitioned, may be repeated.
+ * <li>A run that is missed until the next one is due is skipped.
+ * <li>An owner whose clock is ahead runs jobs early. Once the clock is corrected, they run again on schedule.
+ * <li>Without a quorum, nothing runs.
  * </ul>
  *
- * <p>So make a job safe to run twice, for example by a unique key in your database.
+ * <p>Jobs should therefore be idempotent, for example through a unique key in your database.
  */
 public final class Scheduler {
     private record Job(Duration period, Consumer<Instant> work) {}
@@ -42,27 +41,28 @@ public final class Scheduler {
     private final Map<String, Job> jobs = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
     private final Map<String, Instant> ownRuns = new HashMap<>();
-    private final CompletableFuture<Void> caughtUp;
+    private final CompletableFuture<Void> synced;
     private volatile CompletableFuture<?> recorded = CompletableFuture.completedFuture(null);
 
-    /** @param members how many members usually share the jobs */
+    /** @param members the normal cluster size, for the quorum */
     public Scheduler(Grapevine node, int members) {
         ring = node.ring("scheduler").quorum(members);
         lastRuns = node.state().lwwMap("scheduler");
-        caughtUp = node.initialSync(Duration.ofHours(1));
-        // The next owner of a job begins when this returns. By then the last run must have ended, and it must know so.
+        synced = node.initialSync(Duration.ofHours(1));
+        // The next owner starts when this returns, so wait until the last run has finished and its record has
+        // replicated.
         ring.onRevoked(lost -> {
-            running.forEach((name, ended) -> {
-                if (lost.test(name)) ended.join();
+            running.forEach((name, finished) -> {
+                if (lost.test(name)) finished.join();
             });
             recorded.join();
         });
     }
 
     /**
-     * Adds a job. Do this on every member.
+     * Registers a job. Call this on every member.
      *
-     * @param work receives the time at which the run was due
+     * @param work receives the scheduled time of the run
      */
     public Scheduler every(Duration period, String name, Consumer<Instant> work) {
         jobs.put(name, new Job(period, work));
@@ -71,16 +71,16 @@ public final class Scheduler {
 
     /** Runs the jobs that are due on this member. Call this about once a second, always from the same thread. */
     public void tick(Instant now) {
-        if (!caughtUp.isDone()) return; // until then, this member may not know the last runs
+        if (!synced.isDone()) return; // until then, the last runs may be unknown
         jobs.forEach((name, job) -> {
-            CompletableFuture<Void> ended = caughtUp.newIncompleteFuture(); // a node's futures also work in the testkit
-            running.put(name, ended); // before the question, so that a loss after it finds this run
+            CompletableFuture<Void> finished = synced.newIncompleteFuture(); // unlike a plain future, it also works in the testkit's virtual time
+            running.put(name, finished); // before the ownership check, so that a concurrent revocation sees this run
             try {
                 if (ring.owns(name)) runIfDue(name, job, now);
-            } catch (RuntimeException failed) { // it would end the timer, while this member keeps its jobs
-                System.err.println("the job " + name + " failed: " + failed);
+            } catch (RuntimeException e) { // an exception would cancel the timer while this member keeps its jobs
+                System.err.println("job " + name + " failed: " + e);
             } finally {
-                ended.complete(null);
+                finished.complete(null);
             }
         });
     }
@@ -89,16 +89,16 @@ public final class Scheduler {
         long period = job.period().toMillis();
         Instant due = Instant.ofEpochMilli(now.toEpochMilli() / period * period);
         Instant last = lastRuns.getString(name).map(Instant::parse).orElse(Instant.MIN);
-        // A last run that lies further ahead comes from a wrong clock.
+        // A last run further in the future than this came from a wrong clock.
         if (!last.isBefore(due) && last.isBefore(due.plusMillis(2 * period))) return;
-        if (due.equals(ownRuns.put(name, due))) return; // on a busy node, the write below waits for its turn
+        if (due.equals(ownRuns.put(name, due))) return; // on a busy node, the write below may still be queued
         recorded = lastRuns.put(name, due.toString())
                 .thenCompose(WriteResult::replicatedToAll)
                 .completeOnTimeout(null, 5, TimeUnit.SECONDS);
         job.work().accept(due);
     }
 
-    /** Three members of one process share five jobs for ten seconds. */
+    /** Runs five jobs on three members in one process for ten seconds. */
     public static void main(String[] arguments) throws InterruptedException {
         try (Grapevine a = Grapevine.start("a");
                 Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port());

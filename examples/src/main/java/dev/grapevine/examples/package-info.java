@@ -1,4 +1,4 @@
-/** Small services on Grapevine. Their tests run on real sockets, and on a simulated cluster. */
+/** Small example services. Their tests run on a simulated cluster and on real sockets. */
 @NullMarked
 package dev.grapevine.examples;
 

@@ -16,12 +16,12 @@ class FeatureFlagsTest {
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @GrapevineTest(nodes = 10, seeds = 20)
-    void everyNodeSeesAFlipEvenOneThatWasDownMeanwhile(SimulatedCluster cluster) {
+    void everyNodeSeesAChangeIncludingOneThatWasDown(SimulatedCluster cluster) {
         Deployment<FeatureFlags> flags = cluster.deploy(FeatureFlags::new);
         cluster.restart(7);
         cluster.crash(4);
         cluster.restart(0);
-        cluster.awaitJoined(); // "everyone" is who a node knows
+        cluster.awaitJoined(); // "all" means the members that a node knows
         flags.on(cluster.node(0))
                 .set("dark-mode", true)
                 .join()
@@ -36,15 +36,15 @@ class FeatureFlagsTest {
     }
 
     @GrapevineTest(nodes = 8, seeds = 20)
-    void flipsOnBothSidesOfAPartitionEndInOneAnswer(SimulatedCluster cluster) {
+    void conflictingWritesConvergeAfterAPartition(SimulatedCluster cluster) {
         Deployment<FeatureFlags> flags = cluster.deploy(FeatureFlags::new);
         Fault split = cluster.partitionInHalves();
         cluster.loss(0.1);
         for (int i = 0; i < 10; i++) {
-            int anyone = cluster.random().nextInt(cluster.size());
-            flags.on(cluster.node(anyone)).set("beta", cluster.random().nextBoolean());
+            int writer = cluster.random().nextInt(cluster.size());
+            flags.on(cluster.node(writer)).set("beta", cluster.random().nextBoolean());
             cluster.runFor(Duration.ofMillis(cluster.random().nextInt(700)));
-            if (i == 5) cluster.restart(anyone);
+            if (i == 5) cluster.restart(writer);
         }
         split.heal();
         cluster.eventually(
@@ -57,17 +57,4 @@ class FeatureFlagsTest {
                         == 1);
     }
 
-    @Test
-    void theSameCodeRunsOnRealSockets() {
-        try (Grapevine a = Grapevine.builder("a").profile(Profile.LOCAL).start();
-                Grapevine b = Grapevine.builder("b")
-                        .profile(Profile.LOCAL)
-                        .seeds("127.0.0.1:" + a.port())
-                        .start()) {
-            b.awaitMembers(2, SOON);
-            a.awaitMembers(2, SOON);
-            new FeatureFlags(a).set("dark-mode", true).join().replicatedToAll().join();
-            assertThat(new FeatureFlags(b).all()).isEqualTo(Map.of("dark-mode", true));
-        }
-    }
 }

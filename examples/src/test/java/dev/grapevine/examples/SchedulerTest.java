@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the scheduler promises, in calm times and with faults. More seeds: {@code -Dgrapevine.seeds=10000}. */
+/** The scheduler's guarantees, with and without faults. For more seeds: {@code -Dgrapevine.seeds=10000}. */
 class SchedulerTest {
     private static final int MEMBERS = 5;
-    private static final int LATEST_SECONDS = 15; // until another member has replaced the owner of a job
+    private static final int MAX_DELAY_SECONDS = 15; // maximum failover time
 
     /**
      * One run of a job.
      *
-     * @param lateSeconds after the time at which it was due
+     * @param lateSeconds delay after its scheduled time
      */
     private record Run(String member, long lateSeconds) {}
 
@@ -44,7 +44,7 @@ class SchedulerTest {
                 }
                 return scheduler;
             });
-            pass(3);
+            advance(3);
         }
 
         private void ran(String job, long due, Grapevine node) {
@@ -60,7 +60,7 @@ class SchedulerTest {
             return Instant.ofEpochSecond(700).plus(cluster.now());
         }
 
-        void pass(int seconds) {
+        void advance(int seconds) {
             for (int half = 0; half < 2 * seconds; half++) {
                 cluster.runFor(Duration.ofMillis(500));
                 Instant now = time();
@@ -70,15 +70,15 @@ class SchedulerTest {
             }
         }
 
-        /** Checks the runs that were due in these seconds, the last one excluded. */
-        void check(long fromSecond, long toSecond, int most) {
+        /** Checks the runs scheduled in {@code [fromSecond, toSecond)}. */
+        void check(long fromSecond, long toSecond, int maxRuns) {
             for (int period = 17; period < 24; period++) {
                 for (long due = (fromSecond + period - 1) / period * period; due < toSecond; due += period) {
                     String run = "every-" + period + " at " + due;
                     assertThat(runs.getOrDefault(run, List.of()))
                             .as(run)
-                            .hasSizeBetween(1, most)
-                            .anyMatch(each -> each.lateSeconds() <= LATEST_SECONDS);
+                            .hasSizeBetween(1, maxRuns)
+                            .anyMatch(actual -> actual.lateSeconds() <= MAX_DELAY_SECONDS);
                 }
             }
         }
@@ -92,12 +92,12 @@ class SchedulerTest {
             int member = cluster.random().nextInt(cluster.size());
             if (cluster.fault(cluster.node(member).name() + " closes"))
                 cluster.node(member).close();
-            jobs.pass(1 + cluster.random().nextInt(10));
+            jobs.advance(1 + cluster.random().nextInt(10));
             cluster.start(member);
-            jobs.pass(1 + cluster.random().nextInt(10));
+            jobs.advance(1 + cluster.random().nextInt(10));
         }
-        jobs.pass(LATEST_SECONDS);
-        jobs.check(from, jobs.now() - LATEST_SECONDS, 1);
+        jobs.advance(MAX_DELAY_SECONDS);
+        jobs.check(from, jobs.now() - MAX_DELAY_SECONDS, 1);
     }
 
     private static void tickAll(SimulatedCluster cluster, Deployment<Scheduler> schedulers, int seconds) {
@@ -108,21 +108,21 @@ class SchedulerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
-    void aMemberThatLeavesEndsItsRunFirst(SimulatedCluster cluster) {
-        List<String> story = new ArrayList<>();
+    void aLeavingMemberFinishesItsRunFirst(SimulatedCluster cluster) {
+        List<String> events = new ArrayList<>();
         Grapevine node = cluster.node(0);
-        Deployment<Scheduler> schedulers = cluster.deploy(each -> new Scheduler(each, 1));
+        Deployment<Scheduler> schedulers = cluster.deploy(member -> new Scheduler(member, 1));
         schedulers.on(node).every(Duration.ofDays(1), "long", due -> {
-            node.leave().thenRun(() -> story.add("left"));
+            node.leave().thenRun(() -> events.add("left"));
             cluster.runFor(Duration.ofSeconds(20));
-            story.add("ended");
+            events.add("ended");
         });
         tickAll(cluster, schedulers, 5);
-        assertThat(story).containsExactly("ended", "left");
+        assertThat(events).containsExactly("ended", "left");
     }
 
     @GrapevineTest(nodes = 2, seeds = 1)
-    void aNewcomerRepeatsNoRunWhileItCatchesUp(SimulatedCluster cluster) {
+    void aNewMemberRepeatsNoRunDuringInitialSync(SimulatedCluster cluster) {
         cluster.settings(i -> Grapevine.builder("node-" + i).stateBytesPerSecond(8_192));
         for (int i = 0; i < 100; i++)
             cluster.node(i % 2).state().lwwMap("other").put("key-" + i, new byte[1_000]);
@@ -143,7 +143,7 @@ class SchedulerTest {
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
-    void aMemberWhoseWritesWaitRepeatsNoRun(SimulatedCluster cluster) {
+    void aMemberWithQueuedWritesRepeatsNoRun(SimulatedCluster cluster) {
         List<Instant> runs = new ArrayList<>();
         Scheduler scheduler = new Scheduler(cluster.node(0), 1).every(Duration.ofDays(1), "job", runs::add);
         cluster.runFor(Duration.ofSeconds(3));
@@ -171,32 +171,32 @@ class SchedulerTest {
     void aFaultMayRepeatARunButLosesNone(SimulatedCluster cluster) {
         Jobs jobs = new Jobs(cluster);
         long from = jobs.now();
-        jobs.pass(cluster.random().nextInt(10));
+        jobs.advance(cluster.random().nextInt(10));
         int member = cluster.random().nextInt(cluster.size());
         int seconds = 1 + cluster.random().nextInt(20);
         long begin = jobs.now();
         switch (cluster.random().nextInt(4)) {
             case 0 -> {
                 cluster.crash(member);
-                jobs.pass(seconds);
+                jobs.advance(seconds);
                 cluster.start(member);
             }
             case 1 -> cluster.restart(member);
             case 2 -> {
                 Fault split = cluster.partition(member, (member + 1) % cluster.size());
-                jobs.pass(seconds);
+                jobs.advance(seconds);
                 split.heal();
             }
             default -> {
                 cluster.pause(member);
                 jobs.paused = member;
-                jobs.pass(seconds);
+                jobs.advance(seconds);
                 cluster.resume(member);
                 jobs.paused = -1;
             }
         }
-        long end = jobs.now() + LATEST_SECONDS;
-        jobs.pass(2 * LATEST_SECONDS);
+        long end = jobs.now() + MAX_DELAY_SECONDS;
+        jobs.advance(2 * MAX_DELAY_SECONDS);
         jobs.check(from, begin, 1);
         jobs.check(begin, end, 2);
         jobs.check(end, jobs.now() - 2, 1);

@@ -30,7 +30,7 @@ class RecorderTest {
 
     record Ask(Object what) implements Command {}
 
-    /** Sends back its input; throws on a text. */
+    /** Echoes packets, and throws on a command with a string. */
     private static final class Echo implements Machine {
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
@@ -65,11 +65,11 @@ class RecorderTest {
         byte[] bytes = new byte[sizeBytes];
         for (int i = 0; i < count; i++) {
             bytes[0] = (byte) i;
-            give(machine, new Input.Datagram(PEER, ByteBuffer.wrap(bytes)), i);
+            deliver(machine, new Input.Datagram(PEER, ByteBuffer.wrap(bytes)), i);
         }
     }
 
-    private void give(Machine machine, Input input, long nowNanos) {
+    private void deliver(Machine machine, Input input, long nowNanos) {
         machine.handle(input, nowNanos, effects);
         effects.clear();
     }
@@ -96,7 +96,7 @@ class RecorderTest {
         Recorder recorder = open(RecorderSettings.in(directory));
         Machine machine = recorder.wrap(new Echo());
         datagrams(machine, 3, 5);
-        give(machine, new Input.Paused(17), 100);
+        deliver(machine, new Input.Paused(17), 100);
         recorder.close();
         List<Entry> entries = read(recorder.folder());
         assertThat(entries).hasSize(6);
@@ -119,8 +119,8 @@ class RecorderTest {
     void aCommandThatCannotBeRecordedIsNamedAndTheNextOneIsRecorded() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
         Machine machine = recorder.wrap(new Echo());
-        give(machine, new Input.CommandReceived(1, new Ask(new Thread())), 0);
-        give(machine, new Input.CommandReceived(2, new Ask(List.of(1L, 2L))), 1);
+        deliver(machine, new Input.CommandReceived(1, new Ask(new Thread())), 0);
+        deliver(machine, new Input.CommandReceived(2, new Ask(List.of(1L, 2L))), 1);
         recorder.close();
         List<Entry> entries = read(recorder.folder());
         Entry.Handled first = (Entry.Handled) entries.get(1);
@@ -133,7 +133,7 @@ class RecorderTest {
     void anExceptionOfTheMachineIsRecordedAndThrown() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory));
         Machine machine = recorder.wrap(new Echo());
-        assertThatThrownBy(() -> give(machine, new Input.CommandReceived(1, new Ask("text")), 0))
+        assertThatThrownBy(() -> deliver(machine, new Input.CommandReceived(1, new Ask("text")), 0))
                 .hasMessage("no texts");
         recorder.close();
         Entry.Handled handled = (Entry.Handled) read(recorder.folder()).get(1);
@@ -142,7 +142,7 @@ class RecorderTest {
     }
 
     @Test
-    void theRingForgetsTheOldestInputsAndNamesItsFirst() throws IOException {
+    void theOldestSegmentsAreDeletedAtTheSizeLimit() throws IOException {
         Recorder recorder = open(RecorderSettings.in(directory).withMaxBytes(RecorderSettings.MIN_BYTES));
         Machine machine = recorder.wrap(new Echo());
         for (int i = 0; i < 40; i++) {
@@ -179,7 +179,7 @@ class RecorderTest {
         Recorder recorder =
                 Recorder.open(RecorderSettings.in(directory), "echo", "slow", 1, new Settings("", 0), stuck);
         Machine machine = recorder.wrap(new Echo());
-        datagrams(machine, 5_000, 1_000); // 5 MB, while 2 MiB may wait
+        datagrams(machine, 5_000, 1_000); // 5 MB, against a buffer of 2 MiB
         assertThat(recorder.lostInputs()).isGreaterThan(1_000);
         waiting.remove().run(); // the disk works again
         datagrams(machine, 100, 1_000);
@@ -227,8 +227,8 @@ class RecorderTest {
     }
 
     @Test
-    void aTooSmallRingIsRefused() {
+    void aTooSmallSizeLimitIsRejected() {
         assertThatThrownBy(() -> RecorderSettings.in(directory).withMaxBytes(1_000))
-                .hasMessageContaining("a ring of 1000 bytes");
+                .hasMessageContaining("maxBytes must be at least");
     }
 }

@@ -1,3 +1,3 @@
-/** The driver, tested with toy machines on real loopback sockets. */
+/** The NIO runtime, tested with a scripted machine on loopback sockets. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.runtime;

@@ -19,23 +19,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The log on a simulated disk that tears, loses and fails. */
+/** The log on a simulated disk with torn writes, lost writes and I/O errors. */
 public class MapLogTest {
-    private static final int RUNS = Boolean.getBoolean("grapevine.long") ? 200_000 : 4_000;
 
-    /** Each seed stands for a hundred crashes. */
-    static LongStream seeds() {
-        Long given = Long.getLong("grapevine.seed");
-        return given == null ? LongStream.range(0, RUNS / 100) : LongStream.of(given);
-    }
+/** Each seed covers a hundred crashes. The nightly profile adds random seeds. */
+static LongStream seeds() {
+Long seed = Long.getLong("grapevine.seed");
+if (seed != null) return LongStream.of(seed);
+int randomSeeds = Boolean.getBoolean("grapevine.nightly") ? 2_000 : 0;
+return LongStream.concat(LongStream.range(0, 40), new SplittableRandom().longs(randomSeeds, 0, Long.MAX_VALUE)); }
 
     private record Change(Key key, byte[] value) {}
 
-    /** All requested changes in batches, and how many of them must survive. */
+    /** The model: all changes in batches, and how many of them must survive. */
     private static final class History {
         final List<Change> changes = new ArrayList<>();
         final TreeSet<Integer> batches = new TreeSet<>(Set.of(0)); // ends of batches
-        int certain;
+        int durable;
 
         Map<String, String> after(int count) {
             Map<String, String> state = new HashMap<>();
@@ -46,14 +46,17 @@ public class MapLogTest {
             return state;
         }
 
-        /** The first count from {@code certain} on after which the map had these contents; fails if there is none. */
+        /**
+         * Returns the longest prefix of batches, at least {@code durable} changes long, that yields this map; fails if
+         * there is none.
+         */
         int find(Map<Key, byte[]> found) {
-            Map<String, String> shown = new HashMap<>();
-            found.forEach((key, value) -> shown.put(text(key.bytes()), text(value)));
+            Map<String, String> actual = new HashMap<>();
+            found.forEach((key, value) -> actual.put(text(key.bytes()), text(value)));
             for (int count : batches.descendingSet())
-                if (count <= changes.size() && count >= certain && after(count).equals(shown)) return count;
+                if (count <= changes.size() && count >= durable && after(count).equals(actual)) return count;
             throw new AssertionError(
-                    "the state is none that there was from change " + certain + " to " + changes.size());
+                    "the state is none that there was from change " + durable + " to " + changes.size());
         }
     }
 
@@ -65,18 +68,18 @@ public class MapLogTest {
         return new Key(("key-" + number).getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Writes until the disk dies. Each change is added to the history before the log receives it. */
-    private static void live(TornDisk disk, History history, SplittableRandom random, boolean powerLost)
+    /** Writes until the disk crashes. Each change is added to the history before it is appended. */
+    private static void writeUntilCrash(FaultyDisk disk, History history, SplittableRandom random, boolean powerLost)
             throws IOException {
         MapLog log = new MapLog(disk, 500);
         Map<Key, byte[]> state = new LinkedHashMap<>();
         log.open(state);
         int count = history.find(state);
-        while (history.changes.size() > count) history.changes.removeLast(); // these are lost, as they may be
+        while (history.changes.size() > count) history.changes.removeLast(); // lost, which is allowed
         history.batches.tailSet(count, false).clear();
-        log.fsync(); // the changes that were read may not have been forced
-        if (log.isUsable()) history.certain = count;
-        Map<Key, byte[]> unstored = new LinkedHashMap<>();
+        log.fsync(); // the recovered changes may not have been fsynced
+        if (log.isUsable()) history.durable = count;
+        Map<Key, byte[]> unwritten = new LinkedHashMap<>();
         while (true) {
             Map<Key, byte[]> batch = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i >= 0; i--) {
@@ -90,73 +93,73 @@ public class MapLogTest {
                 if (value == null) state.remove(key);
                 else state.put(key, value);
             });
-            unstored.putAll(batch);
+            unwritten.putAll(batch);
             try {
-                if (log.shouldCompact()) log.startCompaction(StoredMap.all(state));
+                if (log.shouldCompact()) log.startCompaction(StoredMap.snapshot(state));
                 boolean isUsable = log.isUsable();
-                log.append(unstored);
-                unstored.clear();
-                if (isUsable && !powerLost) history.certain = history.changes.size();
+                log.append(unwritten);
+                unwritten.clear();
+                if (isUsable && !powerLost) history.durable = history.changes.size();
                 if (random.nextInt(3) == 0) {
                     log.fsync();
-                    if (log.isUsable()) history.certain = history.changes.size();
+                    if (log.isUsable()) history.durable = history.changes.size();
                 }
-                if (log.compactStep()) history.certain = history.changes.size();
+                if (log.compactStep()) history.durable = history.changes.size();
             } catch (IOException full) {
                 log.abortCompaction();
             }
         }
     }
 
-    private static void copy(MapLog log, Map<Key, byte[]> state) throws IOException {
-        log.startCompaction(StoredMap.all(state));
+    private static void compact(MapLog log, Map<Key, byte[]> state) throws IOException {
+        log.startCompaction(StoredMap.snapshot(state));
         while (!log.compactStep()) {}
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
-    void exactlyTheStoredEntriesSurviveADeathAtAnyMoment(long seed) throws IOException {
-        assertThat(die(seed)).isPositive();
+    void durableEntriesSurviveACrashAtAnyPoint(long seed) throws IOException {
+        assertThat(runCrashes(seed)).isPositive();
     }
 
     /**
-     * Runs a hundred processes one after another; with even seeds the power fails. Returns how many changes had to
-     * survive.
+     * Runs a hundred processes in sequence, each ending in a crash; even seeds also lose power. Returns the number of
+     * changes that had to survive.
      */
-    public static long die(long seed) throws IOException {
-        long promised = 0;
+    public static long runCrashes(long seed) throws IOException {
+        long acknowledged = 0;
         SplittableRandom random = new SplittableRandom(seed);
         boolean powerLost = seed % 2 == 0;
-        TornDisk disk = new TornDisk(random);
+        FaultyDisk disk = new FaultyDisk(random);
         History history = new History();
-        for (int life = 0; life < 100; life++) {
+        for (int restart = 0; restart < 100; restart++) {
             // Opening a store must not fail, so failures are rare enough to occur only later.
-            disk.dieAfter(random.nextInt(60));
+            disk.crashAfter(random.nextInt(60));
             boolean failing = random.nextInt(4) == 0;
-            int before = history.certain;
-            if (failing) disk.failures = 0.1;
+            int before = history.durable;
+            if (failing) disk.errorProbability = 0.1;
             try {
-                live(disk, history, random, powerLost);
-            } catch (TornDisk.Crash crash) {
+                writeUntilCrash(disk, history, random, powerLost);
+            } catch (FaultyDisk.Crash crash) {
                 assertThat(crash).isNotNull();
-            } catch (IOException refusedToOpen) {
+            } catch (IOException e) {
                 assertThat(failing).isTrue();
             }
             disk = disk.restarted(powerLost);
-            promised += Math.max(0, history.certain - before);
+            acknowledged += Math.max(0, history.durable - before);
         }
         Map<Key, byte[]> state = new LinkedHashMap<>();
         new MapLog(disk, 500).open(state);
         history.find(state);
-        return promised;
+        return acknowledged;
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
-    void aDamagedFileNeverPreventsOpeningAndShowsNoValueThatWasNotWritten(long seed) throws IOException {
+    void aCorruptFileOpensAndYieldsOnlyWrittenValues(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(~seed);
         for (int round = 0; round < 20; round++) {
-            TornDisk disk = new TornDisk(random);
+            FaultyDisk disk = new FaultyDisk(random);
             MapLog log = new MapLog(disk, 200);
             Map<Key, byte[]> state = new LinkedHashMap<>();
             log.open(state);
@@ -166,16 +169,16 @@ public class MapLogTest {
                         (i + " of " + round).repeat(1 + random.nextInt(3)).getBytes(StandardCharsets.ISO_8859_1);
                 batch.put(key(i % 7), value);
                 state.putAll(batch);
-                if (log.shouldCompact()) copy(log, state);
+                if (log.shouldCompact()) compact(log, state);
                 else log.append(batch);
             }
-            for (int i = random.nextInt(3); i >= 0; i--) disk.damage();
+            for (int i = random.nextInt(3); i >= 0; i--) disk.corrupt();
             Map<Key, byte[]> found = new LinkedHashMap<>();
             MapLog damaged = new MapLog(disk, 200);
             Recovery recovery = damaged.open(found);
             assertThat(recovery.isIntact()).isEqualTo(damaged.isUsable());
             for (byte[] value : found.values()) assertThat(text(value)).matches("(([0-9]+) of " + round + ")+");
-            if (!damaged.isUsable()) copy(damaged, found);
+            if (!damaged.isUsable()) compact(damaged, found);
             Map<Key, byte[]> again = new LinkedHashMap<>();
             assertThat(new MapLog(disk, 200).open(again)).isEqualTo(new Recovery(0, 0, false));
             assertThat(again.keySet()).isEqualTo(found.keySet());
@@ -185,21 +188,21 @@ public class MapLogTest {
     @Test
     void aFlippedBitCostsAtMostOneEntry() throws IOException {
         SplittableRandom random = new SplittableRandom(5);
-        TornDisk disk = new TornDisk(random);
+        FaultyDisk disk = new FaultyDisk(random);
         MapLog log = new MapLog(disk, 1 << 20);
         Map<Key, byte[]> state = new LinkedHashMap<>();
         log.open(state);
         for (int i = 0; i < 10; i++) state.put(key(i), new byte[random.nextInt(30)]);
-        copy(log, state);
+        compact(log, state);
         for (int i = 10; i < 20; i++) {
             state.put(key(i), new byte[random.nextInt(30)]);
             log.append(Map.of(key(i), state.get(key(i))));
             log.fsync();
         }
         log.close();
-        byte[] whole = disk.bytes(MapLog.LOG).clone();
-        for (int bit = 0; bit < 8 * whole.length; bit++) {
-            byte[] flipped = whole.clone();
+        byte[] intact = disk.bytes(MapLog.LOG).clone();
+        for (int bit = 0; bit < 8 * intact.length; bit++) {
+            byte[] flipped = intact.clone();
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             disk.put(MapLog.LOG, flipped);
             Map<Key, byte[]> found = new LinkedHashMap<>();
@@ -216,11 +219,11 @@ public class MapLogTest {
     void theFirstPageOfAnOlderFileCostsNoMoreThanThatPage() throws IOException {
         byte[][] files = new byte[2][];
         for (int file = 0; file < 2; file++) {
-            TornDisk disk = new TornDisk(new SplittableRandom(file));
+            FaultyDisk disk = new FaultyDisk(new SplittableRandom(file));
             MapLog log = new MapLog(disk, 1 << 20);
             log.open(new LinkedHashMap<>());
-            copy(log, Map.of());
-            if (file == 1) copy(log, Map.of()); // its id is a later one
+            compact(log, Map.of());
+            if (file == 1) compact(log, Map.of()); // gives it a later file id
             for (int i = 0; i < 40; i++) {
                 log.append(Map.of(key(i), new byte[20 + file]));
                 log.fsync();
@@ -229,7 +232,7 @@ public class MapLogTest {
             files[file] = disk.bytes(MapLog.LOG);
         }
         System.arraycopy(files[0], 0, files[1], 0, 200);
-        TornDisk disk = new TornDisk(new SplittableRandom(2));
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(2));
         disk.put(MapLog.LOG, files[1]);
         Map<Key, byte[]> found = new LinkedHashMap<>();
         assertThat(new MapLog(disk, 1 << 20).open(found).isIntact()).isFalse();
@@ -238,11 +241,11 @@ public class MapLogTest {
     }
 
     @Test
-    void aFileOfANewerVersionIsRefusedAndNotChanged() throws IOException {
-        TornDisk disk = new TornDisk(new SplittableRandom(5));
+    void aNewerFormatIsRejectedAndLeftUnchanged() throws IOException {
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(5));
         MapLog log = new MapLog(disk, 1 << 20);
         log.open(new LinkedHashMap<>());
-        copy(log, Map.of(key(1), new byte[10]));
+        compact(log, Map.of(key(1), new byte[10]));
         byte[] newer = disk.bytes(MapLog.LOG).clone();
         newer[7] = '2';
         disk.put(MapLog.LOG, newer.clone());
@@ -253,16 +256,16 @@ public class MapLogTest {
 
     @Test
     void everyCutOfALogIsATornTail() throws IOException {
-        TornDisk disk = new TornDisk(new SplittableRandom(1));
+        FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         MapLog log = new MapLog(disk, 1 << 20);
         log.open(new LinkedHashMap<>());
-        copy(log, Map.of());
+        compact(log, Map.of());
         int start = disk.bytes(MapLog.LOG).length;
         for (int i = 0; i < 5; i++) log.append(Map.of(key(i), new byte[i]));
-        byte[] whole = disk.bytes(MapLog.LOG).clone();
+        byte[] intact = disk.bytes(MapLog.LOG).clone();
         int records = 0;
-        for (int cut = 0; cut <= whole.length; cut++) {
-            disk.put(MapLog.LOG, Arrays.copyOf(whole, cut));
+        for (int cut = 0; cut <= intact.length; cut++) {
+            disk.put(MapLog.LOG, Arrays.copyOf(intact, cut));
             Map<Key, byte[]> found = new LinkedHashMap<>();
             Recovery recovery = new MapLog(disk, 1 << 20).open(found);
             assertThat(recovery.isIntact()).isEqualTo(cut >= start);

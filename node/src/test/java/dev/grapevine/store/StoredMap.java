@@ -12,17 +12,17 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A map in memory and its log. */
+/** An in-memory map backed by a write-ahead log. */
 public final class StoredMap implements AutoCloseable {
     final Map<Key, byte[]> state = new LinkedHashMap<>();
     final WriteAheadLog log;
 
-    public StoredMap(Path directory, Duration sync) {
-        log = WriteAheadLog.open(directory, sync, state);
+    public StoredMap(Path directory, Duration fsyncInterval) {
+        log = WriteAheadLog.open(directory, fsyncInterval, state);
     }
 
-    StoredMap(Disk disk, long pieceBytes) throws IOException {
-        log = WriteAheadLog.open(disk, Duration.ofDays(1), pieceBytes, state);
+    StoredMap(Disk disk, long stepBytes) throws IOException {
+        log = WriteAheadLog.open(disk, Duration.ofDays(1), stepBytes, state);
     }
 
     public byte @Nullable [] get(byte[] key) {
@@ -36,15 +36,15 @@ public final class StoredMap implements AutoCloseable {
         offer();
     }
 
-    /** Provides the whole map if the log wants it. */
+    /** Provides a snapshot if the log needs one. */
     void offer() {
-        if (log.needsSnapshot()) log.offerSnapshot(all(state));
+        if (log.needsSnapshot()) log.offerSnapshot(snapshot(state));
     }
 
-    static Iterator<StorageRecord> all(Map<Key, byte[]> state) {
-        List<StorageRecord> all = new ArrayList<>();
-        state.forEach((key, value) -> all.add(new StorageRecord(key.bytes(), value)));
-        return all.iterator();
+    static Iterator<StorageRecord> snapshot(Map<Key, byte[]> state) {
+        List<StorageRecord> snapshot = new ArrayList<>();
+        state.forEach((key, value) -> snapshot.add(new StorageRecord(key.bytes(), value)));
+        return snapshot.iterator();
     }
 
     public CompletableFuture<Void> flush() {

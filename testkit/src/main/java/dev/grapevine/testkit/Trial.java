@@ -1,5 +1,6 @@
 package dev.grapevine.testkit;
 
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 
@@ -12,7 +13,7 @@ import java.util.stream.LongStream;
 record Trial(long seed, int nodes, TreeSet<Integer> without) {
     static final String SEED = "grapevine.seed";
     static final String SEEDS = "grapevine.seeds";
-    static final String NODES = "grapevine.nodes";
+    static final String RANDOM_SEEDS = "grapevine.randomSeeds"; static final String NODES = "grapevine.nodes";
     static final String WITHOUT = "grapevine.without";
 
     Trial with(int nodes) {
@@ -51,17 +52,16 @@ record Trial(long seed, int nodes, TreeSet<Integer> without) {
         return new Trial(number(SEED, seed), nodes == null ? defaultNodes : (int) number(NODES, nodes), without);
     }
 
-    /**
-     * Returns the seeds of a test: those of the annotation, unless {@code grapevine.seeds} gives a count or a range
-     * such as 101-200.
-     */
-    static LongStream seeds(long first, int count) {
-        String value = System.getProperty(SEEDS, "" + count);
-        int dash = value.indexOf('-');
-        if (dash < 0) return LongStream.range(first, first + number(SEEDS, value));
-        return LongStream.rangeClosed(
-                number(SEEDS, value.substring(0, dash)), number(SEEDS, value.substring(dash + 1)));
-    }
+/**
+ * Returns the seeds of a test: those of the annotation, unless {@code grapevine.seeds} gives a count or a range such
+ * as 101-200, followed by as many new random seeds as {@code grapevine.randomSeeds} specifies.
+ */
+static LongStream seeds(long first, int count) {
+String value = System.getProperty(SEEDS, "" + count);
+int dash = value.indexOf('-');
+LongStream fixed = dash < 0 ? LongStream.range(first, first + number(SEEDS, value)) : LongStream.rangeClosed(number(SEEDS, value.substring(0, dash)), number(SEEDS, value.substring(dash + 1)));
+long randomSeeds = number(RANDOM_SEEDS, System.getProperty(RANDOM_SEEDS, "0"));
+return LongStream.concat(fixed, new SplittableRandom().longs(randomSeeds, 0, Long.MAX_VALUE)); }
 
     private static long number(String property, String text) {
         try {

@@ -2,7 +2,7 @@ package dev.grapevine.testkit;
 
 import java.time.Duration;
 
-/** Tests that fail, for {@link ShrinkingTest}. The build does not run them, because of this class's name. */
+/** Failing tests for {@link ShrinkerTest}. Surefire does not pick up this class name. */
 class BrokenOnPurpose {
     private int calls;
 

@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/** The members that pass on the most messages die in the middle of a burst. */
+/** The members that forward the most topic messages die in the middle of a burst. */
 class BurstTest {
     private static final int NODES = 50;
     private static final int PUBLISHER = 3;
     private static final int VICTIMS = 3;
     private static final int MESSAGES = 500;
 
-    /** Unless its flow broke off, a node waits at least this long before it requests an announced message. */
-    private static final Duration USUAL_WAIT = Duration.ofMillis(400);
+    /** The minimum delay before a node requests an announced message, unless its flow was interrupted. */
+    private static final Duration GRAFT_DELAY = Duration.ofMillis(400);
 
-    /** Nothing else is lost here, since a lost announcement or request would add a wait of its own. */
+    /** No packet loss here, since a lost announcement or request would add its own delay. */
     @GrapevineTest(nodes = NODES, seeds = 4)
-    void branchesBelowKilledMembersDoNotWaitForAVerdict(SimulatedCluster cluster) {
+    void subtreesRecoverBeforeTheFailureIsDetected(SimulatedCluster cluster) {
         int[] delivered = subscribe(cluster);
         Duration[] killed = new Duration[1];
         List<Integer> survivors = burst(cluster, victim -> {
-            cluster.powerOff(victim); // a refused connection would bring the verdict at once
+            cluster.powerOff(victim); // a crash would cause a TCP reset and immediate failure detection
             killed[0] = cluster.now();
         });
         int wellPastTheKill = MESSAGES * 3 / 4;
@@ -33,8 +33,8 @@ class BurstTest {
                 .as("a branch is cut off")
                 .anyMatch(node -> node != PUBLISHER && delivered[node] <= MESSAGES / 2);
 
-        cluster.runFor(killed[0].plus(USUAL_WAIT).minus(cluster.now()));
-        assertThat(cluster.up()).as("no verdict yet").allMatch(node -> node.liveMembers() == cluster.size());
+        cluster.runFor(killed[0].plus(GRAFT_DELAY).minus(cluster.now()));
+        assertThat(cluster.up()).as("no failure declared yet").allMatch(node -> node.liveMembers() == cluster.size());
         assertThat(survivors).as("every branch flows again").allMatch(node -> delivered[node] > wellPastTheKill);
 
         cluster.runFor(Duration.ofSeconds(5));

@@ -16,32 +16,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 
-/** A node turns commands and reads away for a while, as it does on sockets when too many wait. */
+/** Recovery after the command queue was full and rejected commands and reads. */
 class FullQueueTest {
-    private static final Duration WHILE = Duration.ofSeconds(8);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(8);
     private static final List<String> KEYS =
             IntStream.range(0, 50).mapToObj(i -> "key-" + i).toList();
 
     private boolean isFull;
 
     /** Adds a member whose queue is full while {@link #isFull} is set. */
-    private Grapevine addCrowded(SimulatedCluster cluster) {
-        Deployment<Environment> worlds = cluster.deploy(node -> Environment.current());
+    private Grapevine addOverloaded(SimulatedCluster cluster) {
+        Deployment<Environment> environments = cluster.deploy(node -> Environment.current());
         Grapevine replaced = cluster.add();
-        VirtualHost host = (VirtualHost) worlds.on(replaced);
+        VirtualHost host = (VirtualHost) environments.on(replaced);
         replaced.kill();
         cluster.runFor(Duration.ofMillis(1));
-        Environment world = (name, bind) -> proxy(Binding.class, (self, method, arguments) -> {
+        Environment environment = (name, bind) -> proxy(Binding.class, (self, method, arguments) -> {
             Object result = method.invoke(host, arguments);
-            return result instanceof Driver driver ? crowded(driver) : result;
+            return result instanceof Driver driver ? rejecting(driver) : result;
         });
-        Grapevine node = world.start(
+        Grapevine node = environment.start(
                 () -> Grapevine.start(replaced.name(), cluster.node(0).address().toString()));
-        cluster.runFor(WHILE);
+        cluster.runFor(SETTLE_TIME);
         return node;
     }
 
-    private Driver crowded(Driver driver) {
+    private Driver rejecting(Driver driver) {
         return proxy(Driver.class, (self, method, arguments) -> switch (isFull ? method.getName() : "") {
             case "read" -> throw new RejectedExecutionException("full");
             case "command" -> CompletableFuture.failedFuture(new RejectedExecutionException("full"));
@@ -56,36 +56,36 @@ class FullQueueTest {
 
     @GrapevineTest(nodes = 2, seeds = 1)
     void keysMoveWhenTheQueueHasRoomAgain(SimulatedCluster cluster) {
-        Ring crowded = addCrowded(cluster).ring("r");
+        Ring overloaded = addOverloaded(cluster).ring("r");
         Ring other = cluster.node(0).ring("r");
         cluster.node(1).ring("r");
-        cluster.runFor(WHILE);
+        cluster.runFor(SETTLE_TIME);
         isFull = true;
         cluster.node(1).close();
-        cluster.runFor(WHILE);
+        cluster.runFor(SETTLE_TIME);
         assertThat(other.isStable()).isFalse();
         isFull = false;
         cluster.runFor(Duration.ofSeconds(2));
-        assertThat(KEYS).allMatch(key -> crowded.owns(key) != other.owns(key));
+        assertThat(KEYS).allMatch(key -> overloaded.owns(key) != other.owns(key));
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
-    void aMemberThatFirstHearsOfARingWithAFullQueueAnswersLater(SimulatedCluster cluster) {
-        addCrowded(cluster);
+    void aMemberThatLearnsOfARingWhileOverloadedVotesLater(SimulatedCluster cluster) {
+        addOverloaded(cluster);
         isFull = true;
         Ring ring = cluster.node(0).ring("r");
-        cluster.runFor(WHILE);
+        cluster.runFor(SETTLE_TIME);
         isFull = false;
         cluster.eventually("it settles", Duration.ofSeconds(2), ring::isStable);
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)
-    void aHandlerThatWasTurnedAwayCanBeAddedLater(SimulatedCluster cluster) {
-        Grapevine node = addCrowded(cluster);
+    void aRejectedHandlerCanBeRegisteredLater(SimulatedCluster cluster) {
+        Grapevine node = addOverloaded(cluster);
         isFull = true;
-        assertThatThrownBy(() -> node.rpc().onRequest("h", call -> {})).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> node.rpc().onRequest("h", request -> {})).isInstanceOf(RejectedExecutionException.class);
         isFull = false;
-        node.rpc().onRequest("h", call -> call.respond("here"));
+        node.rpc().onRequest("h", request -> request.respond("here"));
         assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString())
                 .isEqualTo("here");
     }

@@ -14,13 +14,13 @@ class PhiAccrualTest {
     void membersLearnHowLongAnotherOnePauses(SimulatedCluster cluster) {
         cluster.settings(number -> Grapevine.builder("node-" + number).phiAccrual(8));
         cluster.awaitJoined();
-        List<Duration> verdicts = new ArrayList<>();
+        List<Duration> failures = new ArrayList<>();
         cluster.deploy(node -> node.onMember(change -> {
-            if (change.kind() == Kind.FAILED) verdicts.add(cluster.now());
+            if (change.kind() == Kind.FAILED) failures.add(cluster.now());
         }));
         double highest = 0;
         for (int pause = 0; pause < 12; pause++) {
-            if (pause == 6) verdicts.clear(); // by then they have learned it
+            if (pause == 6) failures.clear(); // the detectors have adapted by now
             cluster.runFor(Duration.ofMillis(15_300));
             cluster.pause(3);
             cluster.runFor(Duration.ofMillis(2_900));
@@ -28,7 +28,7 @@ class PhiAccrualTest {
             cluster.runFor(Duration.ofMillis(100));
             cluster.resume(3);
         }
-        assertThat(verdicts).isEmpty();
+        assertThat(failures).isEmpty();
         assertThat(highest).isBetween(1.0, 30.0);
 
         cluster.powerOff(3);

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Finds the owners of keys and calls them, as an application does. */
+/** Ownership lookups and requests to owners, through the public API. */
 class RingTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final List<String> KEYS =
             IntStream.range(0, 200).mapToObj(i -> "key-" + i).toList();
 
@@ -39,7 +39,7 @@ class RingTest {
     }
 
     private static void awaitOwned(SimulatedCluster cluster) {
-        cluster.eventually("each key has the owner that all name", SOON, () -> allOwned(cluster));
+        cluster.eventually("each key has the owner that all name", TIMEOUT, () -> allOwned(cluster));
     }
 
     private static void joinAll(SimulatedCluster cluster) {
@@ -60,14 +60,14 @@ class RingTest {
         assertThat(ring(cluster.node(0)).owners("a", 3)).hasSize(3).doesNotHaveDuplicates();
         cluster.eventually(
                 "all agree",
-                SOON,
+                TIMEOUT,
                 () -> cluster.nodes().stream().allMatch(node -> ring(node).isStable()));
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
     void oneRingIsEnoughForItsNodeToOwnItsShare(SimulatedCluster cluster) {
         Ring only = ring(cluster.node(0));
-        cluster.eventually("it settles", SOON, only::isStable);
+        cluster.eventually("it settles", TIMEOUT, only::isStable);
         assertThat(KEYS)
                 .allMatch(key -> only.owns(key) == only.owner(key).orElseThrow().equals("node-0"));
     }
@@ -79,7 +79,7 @@ class RingTest {
         cluster.node(1).setTags(Map.of("role", "worker", "weight", "3"));
         cluster.node(2).setTags(Map.of("role", "worker"));
         cluster.node(3).setTags(Map.of("role", "viewer"));
-        cluster.eventually("two own all", SOON, () -> ring(cluster.node(0)).isStable() && allOwned(cluster));
+        cluster.eventually("two own all", TIMEOUT, () -> ring(cluster.node(0)).isStable() && allOwned(cluster));
         long more = KEYS.stream().filter(ring(cluster.node(1))::owns).count();
         assertThat(more).isBetween(120L, 180L);
         cluster.node(1).setTags(Map.of("role", "viewer"));
@@ -100,7 +100,7 @@ class RingTest {
     @GrapevineTest(nodes = 5, seeds = 8)
     void noKeyEverHasTwoOwnersWhileMembersComeAndGo(SimulatedCluster cluster) {
         joinAll(cluster);
-        List<String> twice = new ArrayList<>();
+        List<String> doubleOwned = new ArrayList<>();
         for (int step = 0; step < 10; step++) {
             int member = cluster.random().nextInt(5);
             if (cluster.node(member).isClosed()) cluster.start(member);
@@ -110,10 +110,10 @@ class RingTest {
             else cluster.crash(member);
             for (int i = 0; i < 40; i++) {
                 cluster.runFor(Duration.ofMillis(50));
-                for (String key : KEYS) if (ownersOf(cluster, key).size() > 1) twice.add(key);
+                for (String key : KEYS) if (ownersOf(cluster, key).size() > 1) doubleOwned.add(key);
             }
         }
-        assertThat(twice).isEmpty();
+        assertThat(doubleOwned).isEmpty();
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
@@ -130,9 +130,9 @@ class RingTest {
         assertThat(ring(cluster.node(0)).owner("key-1")).isEmpty();
         assertThatThrownBy(() ->
                         cluster.node(0).rpc().requestOwner("jobs", "key-1", "").join())
-                .hasMessageContaining("nobody owns");
+                .hasMessageContaining("has no owner");
         assertThat(ring(cluster.node(0)).configWarning())
-                .contains("the ring jobs has no owners: 3 members must take part, and this node sees 2");
+                .contains("ring jobs has no quorum: it needs 3 members and this node sees 2");
         split.heal();
         awaitOwned(cluster);
     }
@@ -143,7 +143,7 @@ class RingTest {
         cluster.pause(2);
         cluster.eventually(
                 "the others own all",
-                SOON,
+                TIMEOUT,
                 () -> KEYS.stream()
                         .allMatch(key -> cluster.nodes().stream()
                                         .filter(node -> !node.name().equals("node-2"))
@@ -160,36 +160,36 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 4)
-    void aKeyIsAskedOfItsOwnerAlsoWhenThatChanges(SimulatedCluster cluster) {
+    void aRequestFollowsTheOwnerThroughAFailover(SimulatedCluster cluster) {
         cluster.deploy(node -> {
             ring(node);
             return node.rpc()
                     .onRequest(
                             "jobs",
-                            call -> call.respond(node.name() + " for " + call.key() + call.asString() + call.sender()));
+                            request -> request.respond(node.name() + " for " + request.key() + request.asString() + request.sender()));
         });
         awaitOwned(cluster);
         String owner = ring(cluster.node(0)).owner("a").orElseThrow();
         assertThat(cluster.node(0).rpc().requestOwner("jobs", "a", "/x/").join().asString())
                 .isEqualTo(owner + " for a/x/node-0");
-        int asker = owner.equals("node-0") ? 1 : 0;
+        int sender = owner.equals("node-0") ? 1 : 0;
         cluster.crash(Integer.parseInt(owner.substring(5)));
         String next =
-                cluster.node(asker).rpc().requestOwner("jobs", "a", "").join().member();
+                cluster.node(sender).rpc().requestOwner("jobs", "a", "").join().member();
         assertThat(next).isNotEqualTo(owner);
         assertThat(ownersOf(cluster, "a")).containsExactly(next);
     }
 
     @GrapevineTest(nodes = 2, seeds = 2)
-    void aCallThatCannotBeAnsweredSaysWhy(SimulatedCluster cluster) {
-        cluster.deploy(node -> node.rpc().onRequest("bad", call -> {
+    void aFailedRequestReportsWhy(SimulatedCluster cluster) {
+        cluster.deploy(node -> node.rpc().onRequest("bad", request -> {
             throw new IllegalArgumentException("no such fruit");
         }));
         assertThatThrownBy(
                         () -> cluster.node(0).rpc().request("node-1", "bad", "").join())
                 .cause()
                 .isInstanceOf(RpcException.class)
-                .hasMessage("node-1 could not handle the call: bad: java.lang.IllegalArgumentException: no such fruit");
+                .hasMessage("node-1 failed to handle the request: bad: java.lang.IllegalArgumentException: no such fruit");
         assertThatThrownBy(
                         () -> cluster.node(0).rpc().request("node-7", "bad", "").join())
                 .hasMessageContaining("no member is called node-7");
@@ -205,7 +205,7 @@ class RingTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 2)
-    void nodesThatCloseOneAfterAnotherSayGoodbyeAtOnce(SimulatedCluster cluster) {
+    void nodesClosedInSequenceLeavePromptly(SimulatedCluster cluster) {
         joinAll(cluster);
         for (int i = 4; i > 0; i--) {
             Duration before = cluster.now();

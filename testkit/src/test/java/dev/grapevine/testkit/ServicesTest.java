@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ServicesTest {
     private static List<String> healthy(Grapevine node, String service) {
         return node.services().healthy(service).stream()
-                .map(each -> each.node().name() + ":" + each.service().port())
+                .map(instance -> instance.node().name() + ":" + instance.service().port())
                 .toList();
     }
 
@@ -31,7 +31,7 @@ class ServicesTest {
             cluster.node(i).services().register(Service.named("brief-" + i).expiry(Duration.ofSeconds(90)));
         cluster.node(3).services().register(Service.named("lasting"));
         cluster.runFor(Duration.ofSeconds(1));
-        var cut = cluster.partition(3);
+        var partition = cluster.partition(3);
         cluster.runFor(Duration.ofSeconds(80));
         assertThat(cluster.node(0).services().names()).hasSize(3);
         cluster.runFor(Duration.ofSeconds(40));
@@ -39,7 +39,7 @@ class ServicesTest {
         assertThat(cluster.node(3).services().names())
                 .as("at the node that is cut off")
                 .hasSize(3);
-        cut.heal();
+        partition.heal();
         cluster.runFor(Duration.ofSeconds(60));
         assertThat(healthy(cluster.node(0), "brief-3")).hasSize(1);
     }
@@ -57,14 +57,14 @@ class ServicesTest {
         cluster.runFor(Duration.ofSeconds(10));
         ServiceRegistry later = joined.services();
         cluster.runFor(Duration.ofSeconds(5));
-        for (ServiceRegistry each : List.of(atOnce, later))
-            assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry registry : List.of(atOnce, later))
+            assertThat(registry.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(60));
-        for (ServiceRegistry each : List.of(atOnce, later))
-            assertThat(each.names()).containsExactly("longer");
+        for (ServiceRegistry registry : List.of(atOnce, later))
+            assertThat(registry.names()).containsExactly("longer");
         cluster.runFor(Duration.ofSeconds(20));
-        for (ServiceRegistry each : List.of(atOnce, later))
-            assertThat(each.names()).isEmpty();
+        for (ServiceRegistry registry : List.of(atOnce, later))
+            assertThat(registry.names()).isEmpty();
     }
 
     @Test
@@ -72,7 +72,7 @@ class ServicesTest {
         assertThat(stepsOfTenMinutes(200, 3)).isCloseTo(stepsOfTenMinutes(1, 1), withinPercentage(10));
     }
 
-    /** The work of a cluster while the services of a failed member wait for their expiry. */
+    /** Returns the number of simulation steps while a failed member's services wait to expire. */
     private static long stepsOfTenMinutes(int services, int failures) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.awaitJoined();
@@ -104,9 +104,9 @@ class ServicesTest {
         }
     }
 
-    /** Facts belong to the member and outlive its process. Services belong to the process. */
+    /** Node state belongs to the member and survives a restart; services belong to the process. */
     @Test
-    void aServiceOfAnEarlierProcessEndsUnlessThePresentOneOffersItToo(@TempDir Path directory) {
+    void aRestoredServiceIsRemovedUnlessRegisteredAgain(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(
                     number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));

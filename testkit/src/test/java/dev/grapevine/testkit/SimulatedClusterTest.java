@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class SimulatedClusterTest {
-    private static final Duration SOON = Duration.ofSeconds(15);
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     /** The rumors that each process received. */
     private static Deployment<List<String>> rumors(SimulatedCluster cluster) {
@@ -58,7 +58,7 @@ class SimulatedClusterTest {
         cluster.crash(3);
         cluster.eventually(
                 "all know that it failed",
-                SOON,
+                TIMEOUT,
                 () -> cluster.up().stream()
                         .allMatch(node -> node.member("node-3").orElseThrow().status() == Status.FAILED));
         for (Grapevine node : cluster.up())
@@ -76,7 +76,7 @@ class SimulatedClusterTest {
         cluster.node(0).gossip("over here");
         cluster.eventually(
                 "one half has heard it",
-                SOON,
+                TIMEOUT,
                 () -> cluster.nodes().subList(0, 4).stream()
                         .allMatch(node -> received.on(node).contains("over here")));
         assertThat(cluster.nodes().subList(4, 8))
@@ -85,14 +85,14 @@ class SimulatedClusterTest {
         split.heal();
         cluster.eventually(
                 "all have heard it",
-                SOON,
+                TIMEOUT,
                 () -> cluster.nodes().stream()
                         .allMatch(node -> received.on(node).contains("over here")));
         cluster.awaitJoined();
     }
 
     @GrapevineTest(nodes = 6, seeds = 5)
-    void nobodyHearsARumorTwiceUnderLoss(SimulatedCluster cluster) {
+    void noRumorIsDeliveredTwiceUnderLoss(SimulatedCluster cluster) {
         Deployment<List<String>> received = rumors(cluster);
         cluster.loss(0.2);
         cluster.node(1).gossip("once");
@@ -105,16 +105,16 @@ class SimulatedClusterTest {
     }
 
     @GrapevineTest(nodes = 5, seeds = 3)
-    void everythingThatANodeOffersIsThere(SimulatedCluster cluster) throws Exception {
+    void theWholeApiWorksInSimulation(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
         Grapevine b = cluster.node(4);
-        ReplicationResult seen = a.state()
+        ReplicationResult result = a.state()
                 .lwwMap("config")
                 .put("mode", "blue")
                 .join()
                 .replicatedToAll()
                 .join();
-        assertThat(seen.count()).isEqualTo(5);
+        assertThat(result.count()).isEqualTo(5);
         assertThat(b.state().lwwMap("config").getString("mode")).contains("blue");
         a.state().counter("hits").add(2).join().replicatedToAll().get(30, TimeUnit.SECONDS);
         assertThat(b.state().counter("hits").value()).isEqualTo(2);
@@ -124,9 +124,9 @@ class SimulatedClusterTest {
         List<String> messages = new ArrayList<>();
         b.topic("news").subscribe(message -> messages.add(message.asString()));
         a.topic("news").publish("hello").join();
-        cluster.eventually("the message arrives", SOON, () -> messages.equals(List.of("hello")));
+        cluster.eventually("the message arrives", TIMEOUT, () -> messages.equals(List.of("hello")));
 
-        for (Grapevine node : cluster.nodes()) node.onQuery(question -> question.respond(node.name()));
+        for (Grapevine node : cluster.nodes()) node.onQuery(request -> request.respond(node.name()));
         assertThat(a.query("who").send().join().responses())
                 .extracting(Response::asString)
                 .containsExactlyInAnyOrder("node-0", "node-1", "node-2", "node-3", "node-4");
@@ -136,7 +136,7 @@ class SimulatedClusterTest {
         assertThat(b.aggregate("load").read().join().mean()).isBetween(1.99, 2.01);
 
         b.setTags(Map.of("role", "db")).join();
-        a.awaitMembers(members -> members.get(4).tags().asMap().containsKey("role"), SOON);
+        a.awaitMembers(members -> members.get(4).tags().asMap().containsKey("role"), TIMEOUT);
         assertThat(a.metrics().get("udp_packets_out")).isPositive();
         b.close();
         assertThat(a.member("node-4").map(Member::status)).contains(Status.LEFT);
@@ -175,7 +175,7 @@ class SimulatedClusterTest {
             Deployment<List<String>> received = rumors(cluster);
             cluster.awaitJoined();
             cluster.node(0).gossip("a");
-            cluster.runFor(SOON);
+            cluster.runFor(TIMEOUT);
             List<String> before = received.on(cluster.node(1));
             assertThat(before).containsExactly("a");
             cluster.crash(1);
@@ -183,7 +183,7 @@ class SimulatedClusterTest {
             cluster.start(1);
             cluster.awaitJoined();
             cluster.node(2).gossip("b");
-            cluster.runFor(SOON);
+            cluster.runFor(TIMEOUT);
             assertThat(received.on(cluster.node(1)))
                     .containsExactlyInAnyOrder("a", "b")
                     .isNotSameAs(before);
@@ -191,7 +191,7 @@ class SimulatedClusterTest {
             Grapevine added = cluster.add();
             cluster.awaitJoined();
             cluster.eventually(
-                    "it is told what it missed", SOON, () -> received.on(added).size() == 2);
+                    "it is told what it missed", TIMEOUT, () -> received.on(added).size() == 2);
         }
     }
 
@@ -199,12 +199,12 @@ class SimulatedClusterTest {
     void listenersMayWaitAndTheOthersGoOnMeanwhile(SimulatedCluster cluster) {
         Set<String> done = new HashSet<>();
         for (Grapevine node : cluster.nodes()) {
-            node.onQuery(question -> question.respond("here"));
+            node.onQuery(request -> request.respond("here"));
             node.onRumor(rumor -> {
-                // Each node waits for all others, whose listeners wait as well.
+                // Each listener waits for those of all other nodes.
                 node.state().lwwMap("ready").put(node.name(), "yes").join();
                 node.awaitMembers(
-                        members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), SOON);
+                        members -> node.state().lwwMap("ready").keys().size() >= 4 || members.isEmpty(), TIMEOUT);
                 done.add(node.name());
             });
         }
@@ -215,7 +215,7 @@ class SimulatedClusterTest {
         cluster.after(
                 Duration.ofSeconds(1),
                 () -> cluster.node(3).setTags(Map.of("changed", "yes")).join());
-        cluster.eventually("all are done", SOON, () -> done.size() == 4);
+        cluster.eventually("all are done", TIMEOUT, () -> done.size() == 4);
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
@@ -224,20 +224,20 @@ class SimulatedClusterTest {
             throw new IllegalStateException("a bug of mine");
         });
         cluster.node(0).gossip("x");
-        assertThatThrownBy(() -> cluster.runFor(SOON))
+        assertThatThrownBy(() -> cluster.runFor(TIMEOUT))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("a listener of node-1 threw")
                 .hasMessageContaining("a bug of mine")
                 .hasCauseInstanceOf(IllegalStateException.class);
-        cluster.runFor(SOON); // delivered once
+        cluster.runFor(TIMEOUT); // delivered once
     }
 
     @GrapevineTest(nodes = 3, seeds = 2)
     void everyWaitEnds(SimulatedCluster cluster) throws Exception {
         Grapevine a = cluster.node(0);
-        assertThatThrownBy(() -> a.awaitMembers(4, SOON))
+        assertThatThrownBy(() -> a.awaitMembers(4, TIMEOUT))
                 .isInstanceOf(ClusterTimeoutException.class)
-                .hasMessageContaining("knows 3 alive");
+                .hasMessageContaining("it sees 3");
         assertThatThrownBy(() -> a.gossip(new byte[2 << 20]).join()).hasCauseInstanceOf(RejectedException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().get(1, TimeUnit.SECONDS))
                 .isInstanceOf(TimeoutException.class);
@@ -251,8 +251,8 @@ class SimulatedClusterTest {
                 .hasMessageContaining("within an hour of virtual time");
         CompletableFuture<?> asked =
                 a.query("slow").timeout(Duration.ofMinutes(30)).send();
-        a.onQuery(question ->
-                a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // outlives a's process
+        a.onQuery(request ->
+                a.state().lwwMap("m").put("k", "v").join().replicatedTo(3).join()); // still waiting when a crashes
         cluster.after(Duration.ofMillis(100), () -> cluster.crash(0));
         assertThatThrownBy(asked::join)
                 .isInstanceOf(CompletionException.class)
@@ -270,20 +270,20 @@ class SimulatedClusterTest {
     }
 
     @Test
-    void threadsOfTheTestItselfAreRefused() throws Exception {
+    void foreignThreadsAreRejected() throws Exception {
         try (SimulatedCluster cluster = SimulatedCluster.of(2, 1)) {
             List<Throwable> thrown = new ArrayList<>();
             Thread other = Thread.ofPlatform().name("mine").start(() -> {
                 try {
                     cluster.node(0).gossip("x");
-                } catch (IllegalStateException refused) {
-                    thrown.add(refused);
+                } catch (IllegalStateException e) {
+                    thrown.add(e);
                 }
             });
             other.join();
             assertThat(thrown)
                     .singleElement()
-                    .satisfies(refused -> assertThat(refused)
+                    .satisfies(e -> assertThat(e)
                             .hasMessageContaining("the thread mine does not belong to the simulation"));
             List<String> later = new ArrayList<>();
             cluster.node(0).gossip("x").thenRunAsync(() -> later.add("done"));
@@ -315,7 +315,7 @@ class SimulatedClusterTest {
         try (SimulatedCluster cluster = SimulatedCluster.of(5, 1)) {
             cluster.settings(number -> settings.apply(Grapevine.builder("n" + number)));
             cluster.awaitJoined();
-            cluster.runFor(SOON);
+            cluster.runFor(TIMEOUT);
             cluster.powerOff(4);
             Duration before = cluster.now();
             cluster.runUntil(
@@ -325,7 +325,7 @@ class SimulatedClusterTest {
     }
 
     @Test
-    void filesOutliveARestartOfAll(@TempDir Path directory) {
+    void filesSurviveAFullClusterRestart(@TempDir Path directory) {
         try (SimulatedCluster cluster = SimulatedCluster.of(3, 1)) {
             cluster.settings(
                     number -> Grapevine.builder("shop-" + number).dataDirectory(directory.resolve("" + number)));
@@ -345,8 +345,8 @@ class SimulatedClusterTest {
                     .contains("blue");
             cluster.awaitJoined();
             cluster.eventually(
-                    "its fact is back",
-                    SOON,
+                    "its node state is restored",
+                    TIMEOUT,
                     () -> cluster.node(0)
                             .state()
                             .nodeState()
@@ -362,15 +362,15 @@ class SimulatedClusterTest {
             cluster.partition(2);
             assertThatThrownBy(() -> cluster.eventually("pigs fly", Duration.ofMillis(50), () -> false))
                     .isInstanceOf(AssertionError.class)
-                    .hasMessageContaining("not within 50 ms: pigs fly")
+                    .hasMessageContaining("timed out after 50 ms: pigs fly")
                     .hasMessageContaining("node-1: 3 of 3 alive")
                     .hasMessageContaining("fault #0 at ")
                     .hasMessageContaining("partition: [node-2] | the others");
             Duration asked = cluster.now();
             assertThatThrownBy(() -> cluster.always(
-                            "time stands still", SOON, () -> cluster.now().equals(asked)))
+                            "time stands still", TIMEOUT, () -> cluster.now().equals(asked)))
                     .isInstanceOf(AssertionError.class)
-                    .hasMessageContaining("does not hold at");
+                    .hasMessageContaining("invariant violated at");
             assertThatThrownBy(() -> cluster.node(3)).isInstanceOf(NoSuchNodeException.class);
         }
     }
@@ -378,7 +378,7 @@ class SimulatedClusterTest {
     @GrapevineTest(nodes = 3, seeds = 1, joined = false)
     void aTestMayWatchTheJoin(SimulatedCluster cluster) {
         assertThat(cluster.node(0).members()).extracting(Member::name).containsExactly("node-0");
-        cluster.node(0).awaitMembers(3, SOON);
+        cluster.node(0).awaitMembers(3, TIMEOUT);
         cluster.awaitJoined();
         assertThat(cluster.node(0).members()).hasSize(3);
     }

@@ -16,26 +16,25 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the metrics of a node to Micrometer.
- *
+ * Publishes a node's metrics to Micrometer.
  * <pre>{@code
  * new GrapevineMetrics(node).bindTo(registry);
  * }</pre>
  *
- * <p>Every meter has the tag {@code node}. {@code grapevine.members} counts the members by status, {@code
- * grapevine.member.changes} what happened to them by kind, {@code grapevine.packets.bad} refused packets by reason, and
- * {@code grapevine.sent.bytes} what this node sends by protocol. {@code grapevine.state.lag} is the age of the oldest
- * write of this node that some member may lack. All other counters of {@link Grapevine#metrics} follow under their own
- * names.
+ * <p>Every meter has a {@code node} tag. {@code grapevine.members} counts members by status, {@code
+ * grapevine.member.changes} membership changes by kind, {@code grapevine.packets.bad} rejected packets by reason, and
+ * {@code grapevine.sent.bytes} outgoing traffic by protocol. {@code grapevine.state.lag} is the replication lag: the
+ * age of this node's oldest write that some member may lack. All other values of {@link Grapevine#metrics} are
+ * published under their own names.
  */
 public final class GrapevineMetrics implements MeterBinder {
-    private static final Set<String> PRESENT = Set.of("local_health", "state_keys");
-    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Set<String> GAUGES = Set.of("local_health", "state_keys");
+    private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Grapevine node;
-    private volatile @Nullable Reading last;
+    private volatile @Nullable Snapshot last;
 
-    private record Reading(long atNanos, Map<String, Long> counters) {}
+    private record Snapshot(long atNanos, Map<String, Long> counters) {}
 
     public GrapevineMetrics(Grapevine node) {
         this.node = node;
@@ -43,7 +42,7 @@ public final class GrapevineMetrics implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        for (String counter : counters().keySet()) bind(registry, counter);
+        for (String metric : values().keySet()) bind(registry, metric);
         for (Kind kind : Kind.values()) changes(registry, kind);
         node.onMember(change -> changes(registry, change.kind()).increment());
         TimeGauge.builder("grapevine.state.lag", node, TimeUnit.NANOSECONDS, GrapevineMetrics::lagNanos)
@@ -52,45 +51,45 @@ public final class GrapevineMetrics implements MeterBinder {
                 .register(registry);
     }
 
-    private void bind(MeterRegistry registry, String counter) {
-        ToDoubleFunction<GrapevineMetrics> value = metrics -> metrics.counters().getOrDefault(counter, 0L);
-        if (counter.startsWith("members_"))
+    private void bind(MeterRegistry registry, String metric) {
+        ToDoubleFunction<GrapevineMetrics> value = metrics -> metrics.values().getOrDefault(metric, 0L);
+        if (metric.startsWith("members_"))
             Gauge.builder("grapevine.members", this, value)
-                    .tags("node", node.name(), "status", counter.substring("members_".length()))
+                    .tags("node", node.name(), "status", metric.substring("members_".length()))
                     .description("Members that this node knows, itself included")
                     .register(registry);
-        else if (counter.startsWith("bad_packets_"))
+        else if (metric.startsWith("bad_packets_"))
             FunctionCounter.builder("grapevine.packets.bad", this, value)
-                    .tags("node", node.name(), "reason", counter.substring("bad_packets_".length()))
-                    .description("Packets that this node refused")
+                    .tags("node", node.name(), "reason", metric.substring("bad_packets_".length()))
+                    .description("Packets rejected")
                     .register(registry);
-        else if (counter.startsWith("sent_bytes_"))
+        else if (metric.startsWith("sent_bytes_"))
             FunctionCounter.builder("grapevine.sent.bytes", this, value)
-                    .tags("node", node.name(), "protocol", counter.substring("sent_bytes_".length()))
+                    .tags("node", node.name(), "protocol", metric.substring("sent_bytes_".length()))
                     .description("Bytes of the messages that this node has sent")
                     .baseUnit("bytes")
                     .register(registry);
-        else if (PRESENT.contains(counter))
-            Gauge.builder(dotted(counter), this, value)
+        else if (GAUGES.contains(metric))
+            Gauge.builder(dotted(metric), this, value)
                     .tag("node", node.name())
-                    .description(Descriptions.of(counter))
+                    .description(Descriptions.of(metric))
                     .register(registry);
         else
-            FunctionCounter.builder(dotted(counter), this, value)
+            FunctionCounter.builder(dotted(metric), this, value)
                     .tag("node", node.name())
-                    .description(Descriptions.of(counter))
+                    .description(Descriptions.of(metric))
                     .register(registry);
     }
 
     private Counter changes(MeterRegistry registry, Kind kind) {
         return Counter.builder("grapevine.member.changes")
                 .tags("node", node.name(), "kind", kind.name().toLowerCase(Locale.ROOT))
-                .description("What this node learned about members: joined, suspected, refuted, failed and so on")
+                .description("Membership changes by kind: joined, suspected, refuted, failed and so on")
                 .register(registry);
     }
 
-    private static String dotted(String counter) {
-        return "grapevine." + counter.replace('_', '.');
+    private static String dotted(String metric) {
+        return "grapevine." + metric.replace('_', '.');
     }
 
     private static double lagNanos(Grapevine node) {
@@ -99,12 +98,12 @@ public final class GrapevineMetrics implements MeterBinder {
                 : node.state().status().convergence().lagNanos();
     }
 
-    /** One reading of the node serves all meters of a scrape. */
-    private Map<String, Long> counters() {
-        Reading reading = last;
+    /** Caches the snapshot briefly, so that one scrape reads the node once. */
+    private Map<String, Long> values() {
+        Snapshot snapshot = last;
         long now = System.nanoTime();
-        if (reading == null || now - reading.atNanos() > FRESH_NANOS && !node.isClosed())
-            last = reading = new Reading(now, node.metrics());
-        return reading.counters();
+        if (snapshot == null || now - snapshot.atNanos() > CACHE_NANOS && !node.isClosed())
+            last = snapshot = new Snapshot(now, node.metrics());
+        return snapshot.counters();
     }
 }

@@ -17,81 +17,75 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/** Starts a node with the application, and closes it at the end. */
+/** Starts a node with the application and closes it on shutdown. */
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "grapevine.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(GrapevineProperties.class)
 class GrapevineAutoConfiguration {
     private static final String IN_TEST = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
 
-    /** The node. */
     @Bean
     @ConditionalOnMissingBean
     Grapevine grapevine(
-            GrapevineProperties settings, Environment environment, ObjectProvider<GrapevineCustomizer> customizers) {
-        boolean alone = environment.getProperty(IN_TEST, Boolean.class, false) && !settings.joinInTests();
-        Grapevine.Builder builder = Grapevine.builder(name(settings, environment))
-                .cluster(settings.cluster())
-                .profile(settings.profile())
-                .tags(settings.tags());
-        if (!alone) {
-            builder.bind(settings.bind()).seeds(settings.seeds().toArray(String[]::new));
-            if (settings.advertise() != null) builder.advertise(settings.advertise());
+            GrapevineProperties properties, Environment environment, ObjectProvider<GrapevineCustomizer> customizers) {
+        boolean isolated = environment.getProperty(IN_TEST, Boolean.class, false) && !properties.joinInTests();
+        Grapevine.Builder builder = Grapevine.builder(name(properties, environment))
+                .cluster(properties.cluster())
+                .profile(properties.profile())
+                .tags(properties.tags());
+        if (!isolated) {
+            builder.bind(properties.bind()).seeds(properties.seeds().toArray(String[]::new));
+            if (properties.advertise() != null) builder.advertise(properties.advertise());
         }
-        if (settings.key() != null) builder.encryptionKey(settings.key());
-        if (settings.inClearOnTheNetwork()) builder.allowPlaintext();
-        if (settings.directory() != null) builder.dataDirectory(settings.directory());
-        if (settings.forgetFailedAfter() != null) builder.reapFailedAfter(settings.forgetFailedAfter());
+        if (properties.encryptionKey() != null) builder.encryptionKey(properties.encryptionKey());
+        if (properties.allowPlaintext()) builder.allowPlaintext();
+        if (properties.dataDirectory() != null) builder.dataDirectory(properties.dataDirectory());
+        if (properties.reapFailedAfter() != null) builder.reapFailedAfter(properties.reapFailedAfter());
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         return builder.start();
     }
 
-    /** Closes the node after the web server, and before the beans that serve its calls. */
     @Bean
     NodeLifecycle grapevineLifecycle(Grapevine node) {
         return new NodeLifecycle(node);
     }
 
-    /** Keeps the application unready until the node has caught up with the others. */
     @Bean
-    CatchUp grapevineCatchUp(Grapevine node, GrapevineProperties settings) {
-        return new CatchUp(node, settings.catchUpTimeout());
+    InitialSyncRunner grapevineInitialSync(Grapevine node, GrapevineProperties properties) {
+        return new InitialSyncRunner(node, properties.initialSyncTimeout());
     }
 
-    /** Offers the application to the cluster as a service while it is ready. */
     @Bean
-    OwnService grapevineOwnService(Grapevine node, GrapevineProperties settings, Environment environment) {
-        return new OwnService(node, settings.service(), environment);
+    ServiceRegistrar grapevineServiceRegistrar(Grapevine node, GrapevineProperties properties, Environment environment) {
+        return new ServiceRegistrar(node, properties.service(), environment);
     }
 
-    private static String name(GrapevineProperties settings, Environment environment) {
-        if (settings.name() != null) return settings.name();
+    private static String name(GrapevineProperties properties, Environment environment) {
+        if (properties.name() != null) return properties.name();
         String name = environment.getProperty("spring.application.name", "application") + "-" + host();
-        return settings.directory() != null
-                ? name // the directory belongs to one node
+        return properties.dataDirectory() != null
+                ? name // a data directory needs a stable name
                 : name + "-" + UUID.randomUUID().toString().substring(0, 8);
     }
 
     private static String host() {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException nameless) {
+        } catch (UnknownHostException e) {
             return "host";
         }
     }
 
-    /** With Spring Boot's health checks. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.boot.health.contributor.HealthIndicator")
     static class Health {
         @Bean
         @ConditionalOnEnabledHealthIndicator("grapevine")
-        NodeHealth grapevineHealthIndicator(Grapevine node) {
-            return new NodeHealth(node);
+        GrapevineHealthIndicator grapevineHealthIndicator(Grapevine node) {
+            return new GrapevineHealthIndicator(node);
         }
     }
 
-    /** With Spring Boot's actuator. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.boot.actuate.endpoint.annotation.Endpoint")
     static class Actuator {
@@ -102,7 +96,6 @@ class GrapevineAutoConfiguration {
         }
     }
 
-    /** With Micrometer. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "io.micrometer.core.instrument.binder.MeterBinder")
     static class Metrics {

@@ -2,9 +2,9 @@ package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
 
-/** Changes settings of the application's node that have no property. Any bean of this type is called before the start. */
+/** Customizes node settings that have no property. Every bean of this type is called before the node starts. */
 @FunctionalInterface
 public interface GrapevineCustomizer {
-    /** @param builder has the settings of the {@link GrapevineProperties} */
+    /** @param builder already configured from {@link GrapevineProperties} */
     void customize(Grapevine.Builder builder);
 }

@@ -12,8 +12,8 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 
 /**
- * The cluster as this application's node sees it: {@code /actuator/grapevine}, and {@code /actuator/grapevine/NAME} with
- * the evidence for one member's status.
+ * The actuator endpoint: {@code /actuator/grapevine} lists the members, and {@code /actuator/grapevine/NAME} adds the
+ * evidence for one member's status.
  */
 @Endpoint(id = "grapevine")
 final class GrapevineEndpoint {
@@ -23,13 +23,11 @@ final class GrapevineEndpoint {
         this.node = node;
     }
 
-    /** The members that a node knows. */
-    record Cluster(String node, List<Known> members) {}
+    record Cluster(String node, List<MemberInfo> members) {}
 
-    /** One member. */
-    record Known(String name, String status, String address, Map<String, String> tags) {
-        static Known of(Member member) {
-            return new Known(
+    record MemberInfo(String name, String status, String address, Map<String, String> tags) {
+        static MemberInfo of(Member member) {
+            return new MemberInfo(
                     member.name(),
                     member.status().name().toLowerCase(Locale.ROOT),
                     member.address().toString(),
@@ -38,26 +36,25 @@ final class GrapevineEndpoint {
     }
 
     /** A member with the evidence for its status, oldest first. */
-    record Why(Known member, List<Reason> because) {}
+    record MemberDetails(MemberInfo member, List<EvidenceItem> evidence) {}
 
-    /** One piece of evidence. */
-    record Reason(Instant at, String status, String text) {}
+    record EvidenceItem(Instant at, String status, String message) {}
 
-    /** All members. */
+    /** Returns all members. */
     @ReadOperation
     Cluster members() {
-        return new Cluster(node.name(), node.members().stream().map(Known::of).toList());
+        return new Cluster(node.name(), node.members().stream().map(MemberInfo::of).toList());
     }
 
-    /** One member; null, which becomes "404 Not Found", if the node does not know it. */
+    /** Returns one member; null, which becomes 404, if it is unknown. */
     @ReadOperation
     @Nullable
-    Why why(@Selector String name) {
+    MemberDetails why(@Selector String name) {
         return node.member(name)
-                .map(member -> new Why(
-                        Known.of(member),
+                .map(member -> new MemberDetails(
+                        MemberInfo.of(member),
                         node.why(name).stream()
-                                .map(evidence -> new Reason(
+                                .map(evidence -> new EvidenceItem(
                                         evidence.at(),
                                         evidence.status().name().toLowerCase(Locale.ROOT),
                                         evidence.describe()))

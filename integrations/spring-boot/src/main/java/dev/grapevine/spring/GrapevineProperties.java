@@ -10,25 +10,25 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The settings of the application's node, {@code grapevine.*}. A {@link GrapevineCustomizer} can change all others.
+ * The {@code grapevine.*} configuration properties. Use a {@link GrapevineCustomizer} for other settings.
  *
- * @param enabled whether the application has a node
- * @param name unique in the cluster. The default is made of the application's name, the host's name and, without a
- *     directory, a random part
- * @param service the name under which the application is offered to the cluster while it is ready. The default is the
- *     application's name; empty for none
- * @param cluster the name of the cluster
- * @param profile timeouts for a kind of network
- * @param bind the address to listen on, such as 0.0.0.0:7946
- * @param advertise the address at which other members reach this node, if it differs
- * @param seeds members to join, HOST:PORT; a name stands for all its addresses
- * @param key 32 bytes in Base64, equal on all members; "grapevine keygen" makes one
- * @param inClearOnTheNetwork whether the node may run without a key on an address that others can reach
- * @param directory where the node stores its state for the next start
- * @param tags attributes of this node that all members see
- * @param forgetFailedAfter how long the cluster remembers a failed member; three days if not set
- * @param catchUpTimeout how long the application waits at most for the state of the others before it is ready
- * @param joinInTests whether the node uses its seeds and its port in tests with Spring Boot's test support, too
+ * @param enabled whether to start a node
+ * @param name node name, unique in the cluster. Defaults to the application name, the host name and, without a data
+ *     directory, a random suffix
+ * @param service service name under which the application is registered while it is ready. Defaults to the application
+ *     name; empty disables registration
+ * @param cluster cluster name
+ * @param profile timing profile for the kind of network
+ * @param bind bind address, such as 0.0.0.0:7946
+ * @param advertise address advertised to other members, if it differs from the bind address
+ * @param seeds members to join, as HOST:PORT; a host name stands for all its addresses
+ * @param encryptionKey 32 bytes in Base64, the same on all members; generate one with "grapevine keygen"
+ * @param allowPlaintext whether to allow unencrypted traffic on a non-loopback address
+ * @param dataDirectory directory in which the node persists its state
+ * @param tags tags of this node, visible to all members
+ * @param reapFailedAfter how long a failed member stays in the member list; defaults to three days
+ * @param initialSyncTimeout how long readiness waits for the initial sync
+ * @param joinInTests whether the node uses its seeds and bind address in Spring Boot tests too
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
@@ -40,10 +40,10 @@ public record GrapevineProperties(
         @DefaultValue("127.0.0.1:0") String bind,
         @Nullable String advertise,
         @DefaultValue List<String> seeds,
-        @Nullable String key,
-        boolean inClearOnTheNetwork,
-        @Nullable Path directory,
+        @Nullable String encryptionKey,
+        boolean allowPlaintext,
+        @Nullable Path dataDirectory,
         @DefaultValue Map<String, String> tags,
-        @Nullable Duration forgetFailedAfter,
-        @DefaultValue("30s") Duration catchUpTimeout,
+        @Nullable Duration reapFailedAfter,
+        @DefaultValue("30s") Duration initialSyncTimeout,
         boolean joinInTests) {}

@@ -4,8 +4,8 @@ import dev.grapevine.Grapevine;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Closes the node when the application stops: after the web server has answered its last requests, and while all beans
- * still work, so that they can hand over what this node owns.
+ * Closes the node on shutdown: after the web server has drained, and before other beans are destroyed, so that they can
+ * take part in the hand-off.
  */
 final class NodeLifecycle implements SmartLifecycle {
     /** Spring Boot drains its web server in phase {@code MAX - 1024} and stops it in {@code MAX - 2048}. */
@@ -18,7 +18,7 @@ final class NodeLifecycle implements SmartLifecycle {
     }
 
     @Override
-    public void start() {} // the node has run since its bean was made
+    public void start() {} // the node starts when its bean is created
 
     @Override
     public void stop() {

@@ -12,13 +12,13 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** A web service whose instances share feature flags: a flag set at one instance is soon set at all of them. */
+/** A web service whose instances share feature flags through a replicated LWW map. */
 @SpringBootApplication
 @RestController
 public class FlagsApplication {
     private final Grapevine node;
 
-    /** @param node started by the starter, with the settings in {@code application.yaml} */
+    /** @param node created by the starter from the properties in {@code application.yaml} */
     public FlagsApplication(Grapevine node) {
         this.node = node;
     }
@@ -28,7 +28,7 @@ public class FlagsApplication {
         SpringApplication.run(FlagsApplication.class, args);
     }
 
-    /** Reads a flag from this instance's own memory. */
+    /** Reads a flag from the local replica. */
     @GetMapping("/flags/{flag}")
     public String read(@PathVariable String flag) {
         return node.state()
@@ -37,11 +37,11 @@ public class FlagsApplication {
                 .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));
     }
 
-    /** The instances that are ready, as any of them sees them. */
+    /** Returns the addresses of the healthy instances. */
     @GetMapping("/instances")
     public List<String> instances() {
         return node.services().healthy("flags").stream()
-                .map(each -> each.address() + ":" + each.service().port())
+                .map(instance -> instance.address() + ":" + instance.service().port())
                 .toList();
     }
 

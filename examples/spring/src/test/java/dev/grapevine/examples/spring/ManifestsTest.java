@@ -21,25 +21,25 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** The manifests against Kubernetes' own schemas, as its official client has them. */
+/** Validates the manifests against the schemas in Kubernetes' official Java client. */
 class ManifestsTest {
     private static final Path MANIFESTS = Path.of("kubernetes");
 
     @Test
     void podsFindEachOtherByTheirHeadlessService() throws Exception {
-        List<KubernetesObject> all = new ArrayList<>();
+        List<KubernetesObject> objects = new ArrayList<>();
         try (Stream<Path> files = Files.list(MANIFESTS)) {
-            for (Path file : (Iterable<Path>) files::iterator) all.addAll(read(file));
+            for (Path file : (Iterable<Path>) files::iterator) objects.addAll(read(file));
         }
-        for (V1Deployment deployment : of(all, V1Deployment.class)) {
+        for (V1Deployment deployment : of(objects, V1Deployment.class)) {
             V1PodTemplateSpec pod = deployment.getSpec().getTemplate();
             V1Container container = pod.getSpec().getContainers().getFirst();
             String seed = container.getEnv().stream()
-                    .filter(each -> each.getName().equals("GRAPEVINE_SEEDS"))
+                    .filter(variable -> variable.getName().equals("GRAPEVINE_SEEDS"))
                     .map(V1EnvVar::getValue)
                     .findAny()
                     .orElseThrow();
-            assertThat(of(all, V1Service.class)).as("the seed " + seed).anySatisfy(service -> {
+            assertThat(of(objects, V1Service.class)).as("the seed " + seed).anySatisfy(service -> {
                 assertThat(service.getMetadata().getName()).isEqualTo(seed);
                 assertThat(service.getSpec().getClusterIP()).isEqualTo("None");
                 assertThat(service.getSpec().getPublishNotReadyAddresses()).isTrue();
@@ -47,14 +47,14 @@ class ManifestsTest {
                         .containsAllEntriesOf(service.getSpec().getSelector());
             });
         }
-        assertThat(of(all, V1Deployment.class)).isNotEmpty();
+        assertThat(of(objects, V1Deployment.class)).isNotEmpty();
     }
 
-    private static <T> List<T> of(List<KubernetesObject> all, Class<T> kind) {
-        return all.stream().filter(kind::isInstance).map(kind::cast).toList();
+    private static <T> List<T> of(List<KubernetesObject> objects, Class<T> kind) {
+        return objects.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
-    /** Fails at a field or a value that the schema does not have. */
+    /** Parses a manifest; fails on a field or value that is not in the schema. */
     private static List<KubernetesObject> read(Path file) throws IOException, ClassNotFoundException {
         List<KubernetesObject> found = new ArrayList<>();
         for (Object document : new Yaml().loadAll(Files.readString(file))) {

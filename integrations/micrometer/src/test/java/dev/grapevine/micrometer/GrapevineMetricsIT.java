@@ -1,0 +1,65 @@
+package dev.grapevine.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class GrapevineMetricsIT {
+    private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+
+    @Test
+    void countsMembersPacketsAndChanges() {
+        CompletableFuture<Void> left = new CompletableFuture<>();
+        Grapevine a = Grapevine.start("a");
+        try (a) {
+            new GrapevineMetrics(a).bindTo(registry);
+            a.onMember(change -> {
+                if (change.kind() == Kind.LEFT) left.complete(null); // runs after the metrics listener
+            });
+            assertThat(members("alive")).isEqualTo(1);
+            try (Grapevine b = Grapevine.start("b", "127.0.0.1:" + a.port())) {
+                b.awaitMembers(2, Duration.ofSeconds(10));
+            }
+            left.orTimeout(10, TimeUnit.SECONDS).join();
+
+            assertThat(changes("joined")).isEqualTo(1);
+            assertThat(changes("left")).isEqualTo(1);
+            assertThat(changes("failed")).isZero();
+            assertThat(counter("grapevine.packets.bad", "reason", "unknown_key"))
+                    .isZero();
+            assertThat(counter("grapevine.sent.bytes", "protocol", "membership"))
+                    .isPositive();
+            assertThat(registry.get("grapevine.state.lag").timeGauge().value(TimeUnit.SECONDS))
+                    .isNotNegative();
+            assertThat(registry.getMeters())
+                    .allSatisfy(meter -> assertThat(meter.getId().getDescription())
+                            .as("the description of %s", meter.getId().getName())
+                            .isNotBlank());
+        }
+        assertThat(members("alive")).as("a scrape after the node is closed").isPositive();
+    }
+
+    private double members(String status) {
+        return registry.get("grapevine.members")
+                .tags("node", "a", "status", status)
+                .gauge()
+                .value();
+    }
+
+    private double changes(String kind) {
+        return registry.get("grapevine.member.changes")
+                .tag("kind", kind)
+                .counter()
+                .count();
+    }
+
+    private double counter(String name, String key, String value) {
+        return registry.get(name).tag(key, value).functionCounter().count();
+    }
+}

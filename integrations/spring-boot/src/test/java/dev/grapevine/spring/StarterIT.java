@@ -1,0 +1,126 @@
+package dev.grapevine.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.micrometer.GrapevineMetrics;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+class StarterIT {
+    private final ApplicationContextRunner application = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(GrapevineAutoConfiguration.class))
+            .withPropertyValues("management.endpoints.web.exposure.include=grapevine");
+
+    @Test
+    void theNodeHasItsSettingsFromPropertiesAndEndsWithTheApplication() {
+        Grapevine[] closed = new Grapevine[1];
+        application
+                .withPropertyValues("grapevine.name=orders-1", "grapevine.tags.role=web")
+                .withBean(GrapevineCustomizer.class, () -> builder -> builder.fanout(2))
+                .run(context -> {
+                    Grapevine node = closed[0] = context.getBean(Grapevine.class);
+                    assertThat(node.name()).isEqualTo("orders-1");
+                    assertThat(node.member("orders-1").orElseThrow().tags().asMap())
+                            .containsEntry("role", "web");
+                    assertThat(context).hasSingleBean(GrapevineMetrics.class);
+                    assertThat(context.getBean(GrapevineHealthIndicator.class).health().getStatus())
+                            .isEqualTo(Status.UP);
+                    assertThat(context.getBean(GrapevineEndpoint.class)
+                                    .members()
+                                    .members())
+                            .extracting(GrapevineEndpoint.MemberInfo::status)
+                            .containsExactly("alive");
+                });
+        assertThat(closed[0].isClosed()).isTrue();
+    }
+
+    @Test
+    void aRestartedApplicationIsNotRegisteredBeforeItIsReady(@TempDir Path folder) {
+        ApplicationContextRunner orders = application.withPropertyValues(
+                "grapevine.name=orders-1", "grapevine.service=orders", "grapevine.data-directory=" + folder);
+        orders.run(context -> {
+            Grapevine node = context.getBean(Grapevine.class);
+            node.state().nodeState().put("service/old", "old?port=1").get(10, TimeUnit.SECONDS);
+            node.kill();
+        });
+        orders.withPropertyValues("grapevine.service=old").run(context -> {
+            Grapevine node = context.getBean(Grapevine.class);
+            node.awaitMembers(members -> node.services().of("orders-1").isEmpty(), Duration.ofSeconds(10));
+        });
+    }
+
+    @Test
+    void twoInstancesOfOneApplicationHaveDifferentNames() {
+        application
+                .withPropertyValues("spring.application.name=orders")
+                .run(one -> application
+                        .withPropertyValues("spring.application.name=orders")
+                        .run(two -> assertThat(one.getBean(Grapevine.class).name())
+                                .startsWith("orders-")
+                                .isNotEqualTo(two.getBean(Grapevine.class).name())));
+    }
+
+    @Test
+    void aNodeWhoseNameIsTakenIsDown() {
+        try (Grapevine holder = Grapevine.start("orders-1")) {
+            application
+                    .withPropertyValues("grapevine.name=orders-1", "grapevine.seeds=127.0.0.1:" + holder.port())
+                    .run(context -> {
+                        Grapevine duplicate = context.getBean(Grapevine.class);
+                        GrapevineHealthIndicator health = context.getBean(GrapevineHealthIndicator.class);
+                        duplicate.awaitMembers(members -> duplicate.nameConflict().isPresent(), Duration.ofSeconds(10));
+                        assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
+                        assertThat(health.health().getDetails().get("error").toString())
+                                .contains(holder.address().toString());
+                    });
+        }
+    }
+
+    @Test
+    void inTestsTheNodeDoesNotJoinByDefault() {
+        String inTest = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper=true";
+        try (Grapevine other = Grapevine.start("other")) {
+            ApplicationContextRunner test =
+                    application.withPropertyValues(inTest, "grapevine.seeds=127.0.0.1:" + other.port());
+            test.withPropertyValues("grapevine.bind=127.0.0.1:" + other.port()) // already in use
+                    .run(context -> assertThat(context.getBean(Grapevine.class).liveMembers())
+                            .isEqualTo(1));
+            test.withPropertyValues("grapevine.join-in-tests=true")
+                    .run(context -> context.getBean(Grapevine.class).awaitMembers(2, Duration.ofSeconds(10)));
+        }
+    }
+
+    @Test
+    void anInvalidPropertyFailsStartupWithAClearMessage() {
+        application
+                .withPropertyValues("grapevine.encryption-key=secret")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .rootCause()
+                        .hasMessage("encryptionKey must be 32 bytes in Base64; generate one with"
+                                + " \"grapevine keygen\" or \"openssl rand -base64 32\""));
+    }
+
+    @Test
+    void itWorksWithoutActuatorAndMicrometer() {
+        application
+                .withClassLoader(new FilteredClassLoader(
+                        "org.springframework.boot.health", "org.springframework.boot.actuate", "io.micrometer"))
+                .run(context ->
+                        assertThat(context).hasSingleBean(Grapevine.class).doesNotHaveBean(GrapevineHealthIndicator.class));
+    }
+
+    @Test
+    void itCanBeDisabled() {
+        application
+                .withPropertyValues("grapevine.enabled=false")
+                .run(context -> assertThat(context).doesNotHaveBean(Grapevine.class));
+    }
+}

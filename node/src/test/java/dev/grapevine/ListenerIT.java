@@ -1,0 +1,111 @@
+package dev.grapevine;
+
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import static dev.grapevine.Clusters.TIMEOUT;
+import static dev.grapevine.Clusters.local;
+import static dev.grapevine.Clusters.next;
+import static dev.grapevine.Clusters.rumors;
+import static dev.grapevine.Clusters.seed;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Listeners that block, throw or call back into the node affect neither the node nor other listeners. */
+@Timeout(60)
+class ListenerIT {
+    @Test
+    void theServiceIndexIsRebuiltAfterEventsWereDropped() throws Exception {
+        try (Grapevine a = local("a").start()) {
+            CompletableFuture<Void> slow = new CompletableFuture<>();
+            CompletableFuture<String> changed = new CompletableFuture<>();
+            a.services().listen(changed::complete);
+            a.topic("t").subscribe(message -> slow.join());
+            for (int i = 0; i < 17_000; i++) a.topic("t").publish("").join();
+            a.services().register(Service.named("web")).join();
+            slow.complete(null);
+            assertThat(changed.get(20, TimeUnit.SECONDS)).isEqualTo("web");
+        }
+    }
+
+    @Test
+    void anErrorInOneListenerStopsNoOther() throws Exception {
+        try (Grapevine a = local("a").start()) {
+            AssertionError same = new AssertionError("a bug in two listeners");
+            for (int i = 0; i < 2; i++)
+                a.onRumor(rumor -> {
+                    throw same; // as the JVM does with preallocated exceptions
+                });
+            BlockingQueue<String> received = rumors(a);
+            a.gossip("one").join();
+            a.gossip("two").join();
+            assertThat(next(received)).isEqualTo("one");
+            assertThat(next(received)).isEqualTo("two");
+        }
+    }
+
+    @Test
+    void aListenerMayWaitForAQuery() throws Exception {
+        try (Grapevine a = local("a").start();
+                Grapevine b = local("b").seeds(seed(a)).start()) {
+            a.awaitMembers(2, TIMEOUT);
+            b.awaitMembers(2, TIMEOUT);
+            a.onQuery(request -> request.respond("here"));
+            BlockingQueue<Integer> responseCounts = new LinkedBlockingQueue<>();
+            b.onRumor(rumor ->
+                    responseCounts.add(b.query("who").send().join().responses().size()));
+            b.gossip("go");
+            assertThat(responseCounts.poll(20, TimeUnit.SECONDS)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aQueryEndsWhenItsNodeIsClosedOrKilled() {
+        for (boolean graceful : new boolean[] {true, false}) {
+            Grapevine a = local("a").start();
+            a.onQuery(request -> {}); // without a response, the query runs until its timeout
+            CompletableFuture<Query.Result> result =
+                    a.query("slow").timeout(Duration.ofMinutes(30)).send();
+            if (graceful) a.close();
+            else a.kill();
+            assertThatThrownBy(() -> result.get(10, TimeUnit.SECONDS))
+                    .hasCauseInstanceOf(RejectedExecutionException.class);
+        }
+    }
+
+    @Test
+    void aDirectExecutorDoesNotBlockTheEventLoop() throws Exception {
+        BlockingQueue<Integer> known = new LinkedBlockingQueue<>();
+        try (Grapevine a = local("a").executor(Runnable::run).start()) {
+            a.onRumor(rumor -> known.add(a.members().size()));
+            a.gossip("x");
+            assertThat(known.poll(10, TimeUnit.SECONDS)).isEqualTo(1);
+        }
+    }
+
+/** Enough requests to catch any fast path that would move a short handler onto the event loop. */
+@Test
+void applicationCodeNeverRunsOnTheEventLoop() throws Exception {
+Set<String> threads = ConcurrentHashMap.newKeySet();
+Runnable recordThread = () -> threads.add(Thread.currentThread().getName());
+try (Grapevine a = local("a").executor(Runnable::run).start(); Grapevine b = local("b").seeds(seed(a)).start()) {
+a.rpc().onRequest("echo", request -> recordThread.run());
+a.topic("t").subscribe(message -> recordThread.run());
+a.state().lwwMap("m").listen("", change -> recordThread.run());
+a.awaitMembers(2, TIMEOUT); b.awaitMembers(2, TIMEOUT);
+
+for (int i = 0; i < 1_000; i++) {
+b.rpc().request("a", "echo", "", TIMEOUT).thenRun(recordThread).get();
+a.topic("t").publish("").thenRun(recordThread).get();
+a.state().lwwMap("m").put("k", "v" + i).thenRun(recordThread).get(); } }
+
+assertThat(threads).isNotEmpty().noneMatch(name -> name.startsWith("grapevine-loop")); }
+}

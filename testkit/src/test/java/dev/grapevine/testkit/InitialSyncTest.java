@@ -1,0 +1,67 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.Grapevine;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+class InitialSyncTest {
+    @GrapevineTest(nodes = 6, seeds = 4)
+    void aNewcomerHasWhatTheOthersHadDespiteAPartitionAndLoss(SimulatedCluster cluster) {
+        for (int i = 0; i < 2000; i++)
+            cluster.node(i % 6).state().lwwMap("config").put("key-" + i, "value " + i);
+        cluster.node(1).state().lwwMap("config").put("large", "x".repeat(300_000));
+        cluster.node(2).gossip("a rumor");
+        cluster.node(3).topic("orders").publish("a message");
+        cluster.runFor(Duration.ofSeconds(5));
+        cluster.loss(0.1);
+
+        Grapevine late = cluster.add();
+        List<String> received = new ArrayList<>();
+        late.onRumor(rumor -> received.add(rumor.asString()));
+        late.topic("orders").subscribe(message -> received.add(message.asString()));
+        Fault split = cluster.partition(6);
+        CompletableFuture<Void> synced = late.initialSync(Duration.ofMinutes(5));
+        cluster.runFor(Duration.ofSeconds(3));
+        assertThat(synced).isNotDone();
+        split.heal();
+        for (int i = 0; i < 100; i++)
+            cluster.node(i % 6).state().lwwMap("config").put("later-" + i, "value");
+
+        cluster.await(synced);
+        for (int i = 0; i < 2000; i++)
+            assertThat(late.state().lwwMap("config").getString("key-" + i)).contains("value " + i);
+        assertThat(late.state().lwwMap("config").getString("large")).isPresent();
+        assertThat(received).containsExactlyInAnyOrder("a rumor", "a message");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void aNodeWithoutSeedsIsReadyAtOnceAndAPartitionedOneReportsWhyNot(SimulatedCluster cluster) {
+        cluster.await(cluster.node(0).initialSync(Duration.ofSeconds(1)));
+        Grapevine late = cluster.add();
+        cluster.partition(1);
+        assertThatThrownBy(() -> cluster.await(late.initialSync(Duration.ofSeconds(9))))
+                .hasMessageContaining("no seed has answered");
+    }
+
+    @GrapevineTest(nodes = 1, seeds = 1)
+    void initialSyncDuringStartupWaitsForTheSeeds(SimulatedCluster cluster) {
+        cluster.node(0).state().lwwMap("config").put("mode", "blue").join();
+        var seen = cluster.deploy(node -> node.initialSync(Duration.ofSeconds(9))
+                .thenApply(ready -> node.state().lwwMap("config").getString("mode")));
+        assertThat(seen.on(cluster.add()).join()).contains("blue");
+    }
+
+    @GrapevineTest(nodes = 3, seeds = 3)
+    void aNewcomerSaysWhyItListsAMemberAsFailed(SimulatedCluster cluster) {
+        cluster.crash(2);
+        cluster.runFor(Duration.ofSeconds(60));
+        Grapevine newcomer = cluster.add();
+        cluster.runFor(Duration.ofSeconds(30));
+        assertThat(newcomer.describe("node-2")).contains("failed: it had failed before this node heard of it");
+    }
+}

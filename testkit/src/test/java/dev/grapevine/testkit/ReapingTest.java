@@ -1,0 +1,33 @@
+package dev.grapevine.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+class ReapingTest {
+private static final Duration REAP_AFTER = Duration.ofMinutes(10);
+
+@GrapevineTest(nodes = 3, seeds = 3)
+void aFailedMemberIsReapedWithItsStateAfterTheShortestSettingInTheCluster(SimulatedCluster cluster) {
+cluster.settings(index -> Grapevine.builder("node-" + index).reapFailedAfter(index == 0 ? REAP_AFTER : Duration.ofDays(1)));
+cluster.awaitJoined();
+cluster.node(2).state().nodeState().put("role", "db").join().replicatedToAll().join();
+List<Kind> changes = new ArrayList<>();
+cluster.node(1).onMember(change -> changes.add(change.kind()));
+
+cluster.crash(2);
+cluster.runFor(REAP_AFTER.minusSeconds(1));
+for (Grapevine node : cluster.up()) {
+assertThat(node.member("node-2")).hasValueSatisfying(member -> assertThat(member.isLive()).isFalse());
+assertThat(node.state().nodeState().getString("node-2", "role")).contains("db"); }
+
+cluster.runFor(Duration.ofMinutes(2));
+for (Grapevine node : cluster.up()) {
+assertThat(node.member("node-2").map(member -> member.status())).isNotEqualTo(java.util.Optional.of(dev.grapevine.membership.Status.FAILED));
+assertThat(node.state().nodeState().of("node-2")).isEmpty(); }
+assertThat(changes).endsWith(Kind.FAILED, Kind.REAPED); }
+}
