@@ -69,7 +69,8 @@ final class EventLogger {
             case PathBroken broken ->
                 write(
                         broken.restored() ? Level.INFO : Level.WARN,
-                        broken.probeType() + " probes to " + broken.member().name() + (broken.restored() ? " succeed again" : " fail, but it is reachable another way"));
+                        broken.probeType() + " probes to " + broken.member().name()
+                                + (broken.restored() ? " succeed again" : " fail, but it is reachable another way"));
             case Isolated isolated ->
                 write(
                         Level.WARN,
@@ -103,8 +104,9 @@ final class EventLogger {
             case TopicEvent.Lost lost ->
                 write(
                         Level.WARN,
-                        "lost messages " + lost.first() + " to " + lost.last() + " from " + lost.publisher().origin() + " on topic "
-                                + lost.publisher().topic() );
+                        "lost messages " + lost.first() + " to " + lost.last() + " from "
+                                + lost.publisher().origin() + " on topic "
+                                + lost.publisher().topic());
             case TopicEvent.Missed missed ->
                 write(
                         Level.WARN,

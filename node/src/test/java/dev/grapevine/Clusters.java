@@ -1,6 +1,5 @@
 package dev.grapevine;
 
-import org.awaitility.Awaitility;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Status;
@@ -11,6 +10,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.awaitility.Awaitility;
 
 /** Helpers for tests with nodes on real sockets. */
 final class Clusters {
@@ -43,8 +43,13 @@ final class Clusters {
         return rumor;
     }
 
-/** Polls until the condition holds. */
-static void eventually(String description, BooleanSupplier condition) { Awaitility.await(description).atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(condition::getAsBoolean); }
+    /** Polls until the condition holds. */
+    static void eventually(String description, BooleanSupplier condition) {
+        Awaitility.await(description)
+                .atMost(TIMEOUT)
+                .pollInterval(Duration.ofMillis(5))
+                .until(condition::getAsBoolean);
+    }
 
     /** Returns the number of packets that a node rejected. */
     static long badPackets(Grapevine node) {

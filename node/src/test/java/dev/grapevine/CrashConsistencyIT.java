@@ -30,8 +30,10 @@ class CrashConsistencyIT {
     /** Checks what a new generation recovered against what the previous one may have written. */
     private static void check(
             ReplicaWriter now, Map<StateKey, Integer> before, Origin earlier, int first, int flushed, int maxStep) {
-        int counted =
-                first + (int) now.replica.store().visibleVersion(earlier); // the first step that the version vector does not cover
+        int counted = first
+                + (int) now.replica
+                        .store()
+                        .visibleVersion(earlier); // the first step that the version vector does not cover
         assertThat(counted).isGreaterThanOrEqualTo(flushed).isLessThanOrEqualTo(maxStep);
         Map<StateKey, Integer> visible = now.visible();
         TreeMap<StateKey, Integer> all = new TreeMap<>(before);

@@ -105,7 +105,9 @@ class DurabilityIT {
                 Grapevine restarted =
                         local("a").dataDirectory(directory).seeds(seed(b)).start()) {
             restarted.awaitMembers(2, TIMEOUT);
-            eventually("b has the node state of a", () -> b.state().nodeState().of("a").size() == 2);
+            eventually(
+                    "b has the node state of a",
+                    () -> b.state().nodeState().of("a").size() == 2);
             assertThat(b.state().nodeState().getString("a", "role")).contains("primary");
             assertThat(b.state().nodeState().getString("a", "zone")).contains("east");
         }

@@ -1,9 +1,7 @@
 package dev.grapevine;
 
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.grapevine.store.MapLogTest;
 import dev.grapevine.store.StoredMap;
 import java.io.IOException;
@@ -11,11 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A long durability test: kills processes, cuts the power of simulated disks and corrupts files, and counts
@@ -29,23 +28,26 @@ class DurabilitySoakIT {
     private static final int ENTRIES = 1_000;
     private static final int PAGE_BYTES = 4_096;
 
-    private final Map<String, long[]> rows = new LinkedHashMap<>(); // by fault: attempts, acknowledged writes, lost writes
-    private final long seed = Long.getLong("grapevine.seed", System.nanoTime()); private final SplittableRandom random = new SplittableRandom(seed);
-    
-@TempDir
-Path directory;
+    private final Map<String, long[]> rows =
+            new LinkedHashMap<>(); // by fault: attempts, acknowledged writes, lost writes
+    private final long seed = Long.getLong("grapevine.seed", System.nanoTime());
+    private final SplittableRandom random = new SplittableRandom(seed);
+
+    @TempDir
+    Path directory;
 
     private final byte[][] values = new byte[ENTRIES][];
     private final int[] ends = new int[ENTRIES + 1]; // where each entry ends in the file
     private byte[] intact = new byte[0];
     private byte[] older = new byte[0];
 
+    @Test
+    void noAcknowledgedWriteIsLost() throws Exception {
+        run(System.nanoTime()
+                + Duration.ofMinutes(Long.getLong("grapevine.minutes", 1)).toNanos());
 
-@Test
-void noAcknowledgedWriteIsLost() throws Exception {
-run(System.nanoTime() + Duration.ofMinutes(Long.getLong("grapevine.minutes", 1)).toNanos());
-
-assertThat(report()).as("no losses with -Dgrapevine.seed=" + seed).isTrue(); }
+        assertThat(report()).as("no losses with -Dgrapevine.seed=" + seed).isTrue();
+    }
 
     private void run(long untilNanos) throws Exception {
         older = write();

@@ -1,7 +1,7 @@
 package dev.grapevine;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Evidence;
@@ -43,8 +43,7 @@ class EventLoggerIT {
         logger.onEvent(new PacketsRejected(PEER, Reason.UNKNOWN_KEY, 3));
         assertThat(next()).isEqualTo("INFO new members: b");
         assertThat(next()).isEqualTo("WARN b failed: no probe was answered (reported by c)");
-        assertThat(next())
-                .isEqualTo("WARN dropped 3 packets from 127.0.0.1:7946: encrypted with an unknown key");
+        assertThat(next()).isEqualTo("WARN dropped 3 packets from 127.0.0.1:7946: encrypted with an unknown key");
     }
 
     @Test
@@ -52,7 +51,10 @@ class EventLoggerIT {
         for (int i = 0; i < 100; i++) logger.onEvent(change(Kind.JOINED, "m" + i, Status.ALIVE, "m" + i));
         for (int i = 100; i < 200; i++) logger.onEvent(change(Kind.FAILED, "m" + i, Status.FAILED, "c"));
         for (int i = 0; i < 20; i++) assertThat(next()).startsWith("WARN m");
-        await().pollInSameThread().until(() -> { logger.afterInput(); return !lines.isEmpty(); }); // as the event loop does, until the window ends
+        await().pollInSameThread().until(() -> {
+            logger.afterInput();
+            return !lines.isEmpty();
+        }); // as the event loop does, until the window ends
         assertThat(next()).isEqualTo("INFO 80 log lines were suppressed");
         assertThat(next()).isEqualTo("INFO new members: m0, m1, m2, m3, m4 and 95 more");
     }

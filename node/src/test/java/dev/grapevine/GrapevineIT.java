@@ -1,8 +1,5 @@
 package dev.grapevine;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static dev.grapevine.Clusters.TIMEOUT;
 import static dev.grapevine.Clusters.knows;
 import static dev.grapevine.Clusters.local;
@@ -200,7 +197,8 @@ class GrapevineIT {
         Path dataDirectory = directory.resolve("b");
         try (Grapevine a = local("a").start()) {
             long first;
-            try (Grapevine b = local("b").seeds(seed(a)).dataDirectory(dataDirectory).start()) {
+            try (Grapevine b =
+                    local("b").seeds(seed(a)).dataDirectory(dataDirectory).start()) {
                 b.awaitMembers(2, TIMEOUT);
                 first = member(b, "b").generation();
                 assertThatThrownBy(() -> local("c").dataDirectory(dataDirectory).start())
@@ -225,7 +223,8 @@ class GrapevineIT {
                         local("a").bind("0.0.0.0:0").advertise("192.0.2.1").start())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("needs an encryptionKey");
-        assertThatThrownBy(() -> local("a").bind("somewhere")).hasMessageContaining("invalid bind address \"somewhere\"");
+        assertThatThrownBy(() -> local("a").bind("somewhere"))
+                .hasMessageContaining("invalid bind address \"somewhere\"");
     }
 
     @Test
@@ -310,15 +309,19 @@ class GrapevineIT {
         }
     }
 
-@Test
-void allowPlaintextStartsANodeOutsideLoopbackWithoutAKey() {
-try (Grapevine a = local("a").advertise("192.0.2.1").allowPlaintext().start()) {
-assertThat(member(a, "a").address().host()).isEqualTo("192.0.2.1"); } }
+    @Test
+    void allowPlaintextStartsANodeOutsideLoopbackWithoutAKey() {
+        try (Grapevine a = local("a").advertise("192.0.2.1").allowPlaintext().start()) {
+            assertThat(member(a, "a").address().host()).isEqualTo("192.0.2.1");
+        }
+    }
 
-@Test
-void invalidDurationsNameTheirSetting() {
-assertThatThrownBy(() -> local("a").probeInterval(Duration.ZERO)).hasMessage("probeInterval must be positive: PT0S");
-assertThatThrownBy(() -> local("a").suspicionTimeout(Duration.ZERO)).hasMessageStartingWith("suspicionTimeout");
-assertThatThrownBy(() -> local("a").gossipInterval(Duration.ZERO)).hasMessageStartingWith("gossipInterval");
-assertThatThrownBy(() -> local("a").reapFailedAfter(Duration.ZERO)).hasMessageStartingWith("reapFailedAfter"); }
+    @Test
+    void invalidDurationsNameTheirSetting() {
+        assertThatThrownBy(() -> local("a").probeInterval(Duration.ZERO))
+                .hasMessage("probeInterval must be positive: PT0S");
+        assertThatThrownBy(() -> local("a").suspicionTimeout(Duration.ZERO)).hasMessageStartingWith("suspicionTimeout");
+        assertThatThrownBy(() -> local("a").gossipInterval(Duration.ZERO)).hasMessageStartingWith("gossipInterval");
+        assertThatThrownBy(() -> local("a").reapFailedAfter(Duration.ZERO)).hasMessageStartingWith("reapFailedAfter");
+    }
 }

@@ -1,7 +1,5 @@
 package dev.grapevine;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import static dev.grapevine.Clusters.TIMEOUT;
 import static dev.grapevine.Clusters.local;
 import static dev.grapevine.Clusters.next;
@@ -11,8 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -91,21 +91,26 @@ class ListenerIT {
         }
     }
 
-/** Enough requests to catch any fast path that would move a short handler onto the event loop. */
-@Test
-void applicationCodeNeverRunsOnTheEventLoop() throws Exception {
-Set<String> threads = ConcurrentHashMap.newKeySet();
-Runnable recordThread = () -> threads.add(Thread.currentThread().getName());
-try (Grapevine a = local("a").executor(Runnable::run).start(); Grapevine b = local("b").seeds(seed(a)).start()) {
-a.rpc().onRequest("echo", request -> recordThread.run());
-a.topic("t").subscribe(message -> recordThread.run());
-a.state().lwwMap("m").listen("", change -> recordThread.run());
-a.awaitMembers(2, TIMEOUT); b.awaitMembers(2, TIMEOUT);
+    /** Enough requests to catch any fast path that would move a short handler onto the event loop. */
+    @Test
+    void applicationCodeNeverRunsOnTheEventLoop() throws Exception {
+        Set<String> threads = ConcurrentHashMap.newKeySet();
+        Runnable recordThread = () -> threads.add(Thread.currentThread().getName());
+        try (Grapevine a = local("a").executor(Runnable::run).start();
+                Grapevine b = local("b").seeds(seed(a)).start()) {
+            a.rpc().onRequest("echo", request -> recordThread.run());
+            a.topic("t").subscribe(message -> recordThread.run());
+            a.state().lwwMap("m").listen("", change -> recordThread.run());
+            a.awaitMembers(2, TIMEOUT);
+            b.awaitMembers(2, TIMEOUT);
 
-for (int i = 0; i < 1_000; i++) {
-b.rpc().request("a", "echo", "", TIMEOUT).thenRun(recordThread).get();
-a.topic("t").publish("").thenRun(recordThread).get();
-a.state().lwwMap("m").put("k", "v" + i).thenRun(recordThread).get(); } }
+            for (int i = 0; i < 1_000; i++) {
+                b.rpc().request("a", "echo", "", TIMEOUT).thenRun(recordThread).get();
+                a.topic("t").publish("").thenRun(recordThread).get();
+                a.state().lwwMap("m").put("k", "v" + i).thenRun(recordThread).get();
+            }
+        }
 
-assertThat(threads).isNotEmpty().noneMatch(name -> name.startsWith("grapevine-loop")); }
+        assertThat(threads).isNotEmpty().noneMatch(name -> name.startsWith("grapevine-loop"));
+    }
 }

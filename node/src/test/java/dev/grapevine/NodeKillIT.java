@@ -26,7 +26,8 @@ class NodeKillIT {
 
     static void kill(Path directory, int kills, SplittableRandom random) throws IOException, InterruptedException {
         long generation = 0;
-        long[] durable = new long[2 + NodeWriter.KEYS]; // lower bounds for the node state entry, the counter, and each map key
+        long[] durable =
+                new long[2 + NodeWriter.KEYS]; // lower bounds for the node state entry, the counter, and each map key
         for (int kill = 0; kill <= kills; kill++) { // the last process only reports what it restored
             try (ChildProcess victim = ChildProcess.start(NodeWriter.class, directory)) {
                 long[] found = numbers(victim.line());

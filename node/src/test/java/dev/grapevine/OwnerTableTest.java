@@ -40,7 +40,8 @@ class OwnerTableTest {
             List<Participant> subset = new ArrayList<>();
             int maxWeight = 1 + step % 3;
             for (Participant participant : equalParticipants(30))
-                if (random.nextBoolean()) subset.add(new Participant(participant.name(), 1 + random.nextInt(maxWeight), participant.zone()));
+                if (random.nextBoolean())
+                    subset.add(new Participant(participant.name(), 1 + random.nextInt(maxWeight), participant.zone()));
             OwnerTable table = new OwnerTable(subset);
             for (int slot = 0; slot < 300; slot++)
                 assertThat(table.owner(slot)).contains(table.owners(slot, 1).getFirst());

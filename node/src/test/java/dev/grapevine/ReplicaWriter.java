@@ -140,7 +140,8 @@ final class ReplicaWriter implements AutoCloseable {
         Map<StateKey, Integer> visible = new TreeMap<>();
         for (Map.Entry<StateKey, Entry> entry : replica.store().entries().entrySet())
             if (!entry.getValue().isTombstone()) {
-                if (entry.getValue().siblings().size() != 1) throw new AssertionError("siblings of one writer: " + entry);
+                if (entry.getValue().siblings().size() != 1)
+                    throw new AssertionError("siblings of one writer: " + entry);
                 byte[] bytes = entry.getValue().latest().value().bytes();
                 int step = ByteBuffer.wrap(bytes).getInt();
                 if (bytes.length != value(step).length)

@@ -179,7 +179,8 @@ class ReplicatedStateIT {
                         .put("model", new byte[(16 << 20) + 1])
                         .join())
                 .hasMessageContaining("the limit is 16777216");
-        CompletableFuture<WriteResult> rejected = a.state().nodeState().put("x".repeat(256), "y"); // does not throw here
+        CompletableFuture<WriteResult> rejected =
+                a.state().nodeState().put("x".repeat(256), "y"); // does not throw here
         assertThatThrownBy(rejected::join).hasMessageContaining("the limit is 255");
         assertThatThrownBy(() -> a.state().multiValueMap("x".repeat(128)))
                 .hasMessageContaining("128 bytes of UTF-8, the limit is 127");

@@ -1,12 +1,10 @@
 package dev.grapevine;
 
-import static dev.grapevine.Clusters.TIMEOUT;
 import static dev.grapevine.Clusters.local;
 import static dev.grapevine.Clusters.seed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,17 +45,14 @@ class SeedParserTest {
 
     @Test
     void nullSettingsAreNamed() {
-        assertThatThrownBy(() -> local("a").seeds(System.getenv("NOT_SET")))
-                .hasMessage("seeds must not contain null");
+        assertThatThrownBy(() -> local("a").seeds(System.getenv("NOT_SET"))).hasMessage("seeds must not contain null");
         assertThatThrownBy(() -> local("a").encryptionKey(System.getenv("NOT_SET")))
                 .hasMessage("encryptionKey must not be null");
     }
-
 
     @Test
     void oneStringMayNameSeveralSeeds() {
         assertThat(SeedParser.parse("a:7946, 10.0.0.5:7946 ,[::1]:7946"))
                 .containsExactly("a:7946", "10.0.0.5:7946", "[::1]:7946");
     }
-
 }

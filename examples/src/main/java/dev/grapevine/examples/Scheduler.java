@@ -73,7 +73,8 @@ public final class Scheduler {
     public void tick(Instant now) {
         if (!synced.isDone()) return; // until then, the last runs may be unknown
         jobs.forEach((name, job) -> {
-            CompletableFuture<Void> finished = synced.newIncompleteFuture(); // unlike a plain future, it also works in the testkit's virtual time
+            CompletableFuture<Void> finished =
+                    synced.newIncompleteFuture(); // unlike a plain future, it also works in the testkit's virtual time
             running.put(name, finished); // before the ownership check, so that a concurrent revocation sees this run
             try {
                 if (ring.owns(name)) runIfDue(name, job, now);

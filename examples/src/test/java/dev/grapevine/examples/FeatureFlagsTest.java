@@ -2,15 +2,11 @@ package dev.grapevine.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Grapevine;
-import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.testkit.Deployment;
 import dev.grapevine.testkit.Fault;
 import dev.grapevine.testkit.GrapevineTest;
 import dev.grapevine.testkit.SimulatedCluster;
 import java.time.Duration;
-import java.util.Map;
-import org.junit.jupiter.api.Test;
 
 class FeatureFlagsTest {
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -56,5 +52,4 @@ class FeatureFlagsTest {
                                 .count()
                         == 1);
     }
-
 }

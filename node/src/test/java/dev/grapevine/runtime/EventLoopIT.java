@@ -106,8 +106,8 @@ class EventLoopIT {
                 new Effect.SendDatagram(second, bytes("b")),
                 new Effect.SendDatagram(third, bytes("c")));
         reading.await();
-        CompletableFuture<Object> command =
-                driver.command(new ScriptedMachine.Perform(List.of(new Effect.SendDatagram(Address.loopback(9), bytes("d"))), 0));
+        CompletableFuture<Object> command = driver.command(
+                new ScriptedMachine.Perform(List.of(new Effect.SendDatagram(Address.loopback(9), bytes("d"))), 0));
         submitted.complete(null);
         command.get();
         List<String> all = new ArrayList<>();
@@ -145,7 +145,8 @@ class EventLoopIT {
     void noTickComesBeforeItsDeadline() throws Exception {
         ScriptedMachine machine = new ScriptedMachine();
         SocketDriver driver = start(machine, settings());
-        long asked = (Long) driver.command(new ScriptedMachine.Perform(List.of(), 30_000_000)).get();
+        long asked = (Long) driver.command(new ScriptedMachine.Perform(List.of(), 30_000_000))
+                .get();
         ScriptedMachine.Received tick = machine.await(Input.Tick.class);
         while (tick.nowNanos() < asked) tick = machine.await(Input.Tick.class);
         assertThat(tick.nowNanos()).isGreaterThanOrEqualTo(asked + 30_000_000);
@@ -225,7 +226,10 @@ class EventLoopIT {
         ScriptedMachine machine = new ScriptedMachine();
         SocketDriver driver = start(machine, settings());
         SocketDriver small = start(ScriptedMachine.echo(), settings().maxStreams(1, 1));
-        perform(driver, new Effect.OpenStream(1, small.address(), 1_000_000_000), new Effect.WriteStream(1, bytes("a")));
+        perform(
+                driver,
+                new Effect.OpenStream(1, small.address(), 1_000_000_000),
+                new Effect.WriteStream(1, bytes("a")));
         assertThat(machine.await(Input.StreamBytes.class).bytes()).asString().isEqualTo("a");
         perform(driver, new Effect.OpenStream(2, small.address(), 1_000_000_000));
         assertThat(machine.await(Input.StreamClosed.class).input())
@@ -362,7 +366,8 @@ class EventLoopIT {
     @Test
     void aCommandBeyondALimitFailsWithTheLimit() throws Exception {
         SocketDriver driver = start(new ScriptedMachine(), settings());
-        CompletableFuture<Object> answer = driver.command(new ScriptedMachine.Fail(new IllegalArgumentException("too large")));
+        CompletableFuture<Object> answer =
+                driver.command(new ScriptedMachine.Fail(new IllegalArgumentException("too large")));
         assertThatThrownBy(answer::get)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("too large");
@@ -372,7 +377,8 @@ class EventLoopIT {
     @Test
     void anInternalErrorIsReportedAndTheMachineContinues() throws Exception {
         LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
-        SocketDriver driver = loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings(), events::add);
+        SocketDriver driver =
+                loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings(), events::add);
         assertThatThrownBy(() -> driver.command(new ScriptedMachine.Fail(new IllegalStateException("a bug")))
                         .get())
                 .hasMessageContaining("a bug");
@@ -386,13 +392,18 @@ class EventLoopIT {
         List<Event> events = new ArrayList<>();
         CountDownLatch all = new CountDownLatch(1_000);
         CompletableFuture<SocketDriver> self = new CompletableFuture<>();
-        SocketDriver driver = loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings(), event -> {
-            if (events.isEmpty()) self.join().command(new ScriptedMachine.Perform(List.of(), 0)).join();
-            events.add(event);
-            all.countDown();
-        });
+        SocketDriver driver =
+                loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings(), event -> {
+                    if (events.isEmpty())
+                        self.join()
+                                .command(new ScriptedMachine.Perform(List.of(), 0))
+                                .join();
+                    events.add(event);
+                    all.countDown();
+                });
         self.complete(driver);
-        for (int i = 0; i < 1_000; i++) driver.post(new ScriptedMachine.Perform(List.of(new Effect.Publish(new ScriptedMachine.Numbered(i))), 0));
+        for (int i = 0; i < 1_000; i++)
+            driver.post(new ScriptedMachine.Perform(List.of(new Effect.Publish(new ScriptedMachine.Numbered(i))), 0));
         assertThat(all.await(10, TimeUnit.SECONDS)).isTrue();
         assertThat(events).hasSize(1_000);
         for (int i = 0; i < 1_000; i++) assertThat(events.get(i)).isEqualTo(new ScriptedMachine.Numbered(i));
@@ -404,7 +415,10 @@ class EventLoopIT {
         CountDownLatch release = new CountDownLatch(1);
         CountDownLatch taken = new CountDownLatch(1);
         SocketDriver driver = loop.start(
-                new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings().maxQueued(100, 3), event -> {
+                new ScriptedMachine(),
+                Sockets.bind(Address.loopback(0)),
+                settings().maxQueued(100, 3),
+                event -> {
                     taken.countDown();
                     try {
                         release.await();
@@ -454,7 +468,8 @@ class EventLoopIT {
         driver.close();
         Sockets again = Sockets.bind(driver.address());
         again.close();
-        assertThatThrownBy(() -> driver.command(new ScriptedMachine.Perform(List.of(), 0)).get())
+        assertThatThrownBy(() -> driver.command(new ScriptedMachine.Perform(List.of(), 0))
+                        .get())
                 .hasCauseInstanceOf(RejectedExecutionException.class);
         assertThat(driver.post(new ScriptedMachine.Perform(List.of(), 0))).isFalse();
     }
@@ -467,8 +482,7 @@ class EventLoopIT {
         loop.submit(commanded::join);
         loop.remove(driver);
         CompletableFuture<String> thread = driver.command(new ScriptedMachine.Perform(List.of(), 0))
-                .handle((none, e) ->
-                        e + " on " + Thread.currentThread().getName());
+                .handle((none, e) -> e + " on " + Thread.currentThread().getName());
         commanded.complete(null);
         assertThat(thread.get()).contains("toy is closed").doesNotContain("loop-under-test");
     }
@@ -487,7 +501,8 @@ class EventLoopIT {
         ScriptedMachine machine = new ScriptedMachine();
         SocketDriver driver = start(machine, settings());
         perform(driver, new Effect.Resolve("localhost", 7946));
-        Input.Resolved found = (Input.Resolved) machine.await(Input.Resolved.class).input();
+        Input.Resolved found =
+                (Input.Resolved) machine.await(Input.Resolved.class).input();
         assertThat(found.addresses()).isNotEmpty().allMatch(Address::isLoopback);
         assertThat(found.port()).isEqualTo(7946);
     }
@@ -519,7 +534,8 @@ class EventLoopIT {
                 if (rejecting.get()) throw new RejectedExecutionException();
                 Thread.ofVirtual().start(task);
             });
-            SocketDriver driver = loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings, received::add);
+            SocketDriver driver =
+                    loop.start(new ScriptedMachine(), Sockets.bind(Address.loopback(0)), settings, received::add);
             for (int i = 0; i < 3; i++) perform(driver, new Effect.Publish(new Note(i)));
             rejecting.set(false);
             perform(driver, new Effect.Publish(new Note(3)));

@@ -22,12 +22,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The log on a simulated disk with torn writes, lost writes and I/O errors. */
 public class MapLogTest {
 
-/** Each seed covers a hundred crashes. The nightly profile adds random seeds. */
-static LongStream seeds() {
-Long seed = Long.getLong("grapevine.seed");
-if (seed != null) return LongStream.of(seed);
-int randomSeeds = Boolean.getBoolean("grapevine.nightly") ? 2_000 : 0;
-return LongStream.concat(LongStream.range(0, 40), new SplittableRandom().longs(randomSeeds, 0, Long.MAX_VALUE)); }
+    /** Each seed covers a hundred crashes. The nightly profile adds random seeds. */
+    static LongStream seeds() {
+        Long seed = Long.getLong("grapevine.seed");
+        if (seed != null) return LongStream.of(seed);
+        int randomSeeds = Boolean.getBoolean("grapevine.nightly") ? 2_000 : 0;
+        return LongStream.concat(LongStream.range(0, 40), new SplittableRandom().longs(randomSeeds, 0, Long.MAX_VALUE));
+    }
 
     private record Change(Key key, byte[] value) {}
 

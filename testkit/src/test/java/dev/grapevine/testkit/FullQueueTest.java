@@ -83,7 +83,8 @@ class FullQueueTest {
     void aRejectedHandlerCanBeRegisteredLater(SimulatedCluster cluster) {
         Grapevine node = addOverloaded(cluster);
         isFull = true;
-        assertThatThrownBy(() -> node.rpc().onRequest("h", request -> {})).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> node.rpc().onRequest("h", request -> {}))
+                .isInstanceOf(RejectedExecutionException.class);
         isFull = false;
         node.rpc().onRequest("h", request -> request.respond("here"));
         assertThat(cluster.node(0).rpc().request(node.name(), "h", "").join().asString())

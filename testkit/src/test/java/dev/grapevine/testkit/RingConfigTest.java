@@ -62,8 +62,8 @@ class RingConfigTest {
         simulation.command(simulation.hosts().get(1), new MemberCommand.SetTags(Tags.of(Map.of("weight", "2.5"))));
         cluster.runFor(TIMEOUT);
         assertThat(cluster.node(0).ring("r").configWarning())
-                .contains("ring r gives node-1 the weight 1:"
-                        + " tag weight must be an integer from 0 to 1000: \"2.5\"");
+                .contains(
+                        "ring r gives node-1 the weight 1:" + " tag weight must be an integer from 0 to 1000: \"2.5\"");
     }
 
     @GrapevineTest(nodes = 4, seeds = 1)

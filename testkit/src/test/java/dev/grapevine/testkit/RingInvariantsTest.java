@@ -51,7 +51,8 @@ class RingInvariantsTest {
             this.cluster = cluster;
             this.quorum = cluster.random().nextBoolean() ? cluster.size() : 1;
             cluster.deploy(node -> {
-                ProcessRun run = new ProcessRun(node.name() + " since " + cluster.now().toMillis());
+                ProcessRun run =
+                        new ProcessRun(node.name() + " since " + cluster.now().toMillis());
                 runs.put(node, run);
                 node.rpc().onRequest("keys", request -> request.respond(request.asString() + "|" + run.name));
                 Ring ring = node.ring("keys").quorum(quorum);
@@ -70,7 +71,8 @@ class RingInvariantsTest {
         void advance(Duration time) {
             for (Duration end = cluster.now().plus(time); cluster.now().compareTo(end) < 0; ) {
                 cluster.runFor(Duration.ofMillis(100));
-                boolean steady = !faultActive && cluster.now().minus(lastFaultChange).compareTo(DETECTION_TIME) > 0;
+                boolean steady =
+                        !faultActive && cluster.now().minus(lastFaultChange).compareTo(DETECTION_TIME) > 0;
                 for (String key : KEYS) checkKey(key, steady);
                 if (cluster.random().nextInt(10) == 0) sendRequest();
             }

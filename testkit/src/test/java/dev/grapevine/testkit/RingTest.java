@@ -166,7 +166,8 @@ class RingTest {
             return node.rpc()
                     .onRequest(
                             "jobs",
-                            request -> request.respond(node.name() + " for " + request.key() + request.asString() + request.sender()));
+                            request -> request.respond(
+                                    node.name() + " for " + request.key() + request.asString() + request.sender()));
         });
         awaitOwned(cluster);
         String owner = ring(cluster.node(0)).owner("a").orElseThrow();
@@ -189,7 +190,8 @@ class RingTest {
                         () -> cluster.node(0).rpc().request("node-1", "bad", "").join())
                 .cause()
                 .isInstanceOf(RpcException.class)
-                .hasMessage("node-1 failed to handle the request: bad: java.lang.IllegalArgumentException: no such fruit");
+                .hasMessage(
+                        "node-1 failed to handle the request: bad: java.lang.IllegalArgumentException: no such fruit");
         assertThatThrownBy(
                         () -> cluster.node(0).rpc().request("node-7", "bad", "").join())
                 .hasMessageContaining("no member is called node-7");

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ServicesTest {
     private static List<String> healthy(Grapevine node, String service) {
         return node.services().healthy(service).stream()
-                .map(instance -> instance.node().name() + ":" + instance.service().port())
+                .map(instance ->
+                        instance.node().name() + ":" + instance.service().port())
                 .toList();
     }
 

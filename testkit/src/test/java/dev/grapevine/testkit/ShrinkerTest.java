@@ -1,13 +1,13 @@
 package dev.grapevine.testkit;
 
-import org.junit.jupiter.api.BeforeEach;
-import java.util.Properties;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMethod;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.Launcher;
@@ -40,27 +40,31 @@ class ShrinkerTest {
         return finished;
     }
 
-private final Properties original = System.getProperties();
+    private final Properties original = System.getProperties();
 
-/** The nested runs must not see this build's seed properties, nor leak their own. */
-@BeforeEach
-void isolateProperties() {
-Properties copy = (Properties) original.clone();
-copy.keySet().removeIf(key -> key.toString().startsWith("grapevine."));
-System.setProperties(copy); }
+    /** The nested runs must not see this build's seed properties, nor leak their own. */
+    @BeforeEach
+    void isolateProperties() {
+        Properties copy = (Properties) original.clone();
+        copy.keySet().removeIf(key -> key.toString().startsWith("grapevine."));
+        System.setProperties(copy);
+    }
 
-@AfterEach
-void restoreProperties() { System.setProperties(original); }
+    @AfterEach
+    void restoreProperties() {
+        System.setProperties(original);
+    }
 
-@Test
-void randomSeedsFollowTheFixedOnesAndDifferBetweenRuns() {
-System.setProperty(Trial.RANDOM_SEEDS, "2");
+    @Test
+    void randomSeedsFollowTheFixedOnesAndDifferBetweenRuns() {
+        System.setProperty(Trial.RANDOM_SEEDS, "2");
 
-List<String> first = run("fine").stream().map(Finished::name).toList();
-List<String> second = run("fine").stream().map(Finished::name).toList();
+        List<String> first = run("fine").stream().map(Finished::name).toList();
+        List<String> second = run("fine").stream().map(Finished::name).toList();
 
-assertThat(first).hasSize(5).startsWith("-Dgrapevine.seed=1", "-Dgrapevine.seed=2", "-Dgrapevine.seed=3");
-assertThat(second).hasSize(5).doesNotContainAnyElementsOf(first.subList(3, 5)); }
+        assertThat(first).hasSize(5).startsWith("-Dgrapevine.seed=1", "-Dgrapevine.seed=2", "-Dgrapevine.seed=3");
+        assertThat(second).hasSize(5).doesNotContainAnyElementsOf(first.subList(3, 5));
+    }
 
     @Test
     void theFirstFailingSeedIsShrunkAndReportedWithACommandToRepeatIt() {

@@ -191,7 +191,9 @@ class SimulatedClusterTest {
             Grapevine added = cluster.add();
             cluster.awaitJoined();
             cluster.eventually(
-                    "it is told what it missed", TIMEOUT, () -> received.on(added).size() == 2);
+                    "it is told what it missed",
+                    TIMEOUT,
+                    () -> received.on(added).size() == 2);
         }
     }
 
@@ -283,8 +285,8 @@ class SimulatedClusterTest {
             other.join();
             assertThat(thrown)
                     .singleElement()
-                    .satisfies(e -> assertThat(e)
-                            .hasMessageContaining("the thread mine does not belong to the simulation"));
+                    .satisfies(e ->
+                            assertThat(e).hasMessageContaining("the thread mine does not belong to the simulation"));
             List<String> later = new ArrayList<>();
             cluster.node(0).gossip("x").thenRunAsync(() -> later.add("done"));
             cluster.runFor(Duration.ofSeconds(1));

@@ -56,7 +56,8 @@ class GrapevineAutoConfiguration {
     }
 
     @Bean
-    ServiceRegistrar grapevineServiceRegistrar(Grapevine node, GrapevineProperties properties, Environment environment) {
+    ServiceRegistrar grapevineServiceRegistrar(
+            Grapevine node, GrapevineProperties properties, Environment environment) {
         return new ServiceRegistrar(node, properties.service(), environment);
     }
 

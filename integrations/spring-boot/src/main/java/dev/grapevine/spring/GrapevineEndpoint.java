@@ -43,7 +43,8 @@ final class GrapevineEndpoint {
     /** Returns all members. */
     @ReadOperation
     Cluster members() {
-        return new Cluster(node.name(), node.members().stream().map(MemberInfo::of).toList());
+        return new Cluster(
+                node.name(), node.members().stream().map(MemberInfo::of).toList());
     }
 
     /** Returns one member; null, which becomes 404, if it is unknown. */

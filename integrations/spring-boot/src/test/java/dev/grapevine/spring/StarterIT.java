@@ -31,7 +31,9 @@ class StarterIT {
                     assertThat(node.member("orders-1").orElseThrow().tags().asMap())
                             .containsEntry("role", "web");
                     assertThat(context).hasSingleBean(GrapevineMetrics.class);
-                    assertThat(context.getBean(GrapevineHealthIndicator.class).health().getStatus())
+                    assertThat(context.getBean(GrapevineHealthIndicator.class)
+                                    .health()
+                                    .getStatus())
                             .isEqualTo(Status.UP);
                     assertThat(context.getBean(GrapevineEndpoint.class)
                                     .members()
@@ -76,7 +78,8 @@ class StarterIT {
                     .run(context -> {
                         Grapevine duplicate = context.getBean(Grapevine.class);
                         GrapevineHealthIndicator health = context.getBean(GrapevineHealthIndicator.class);
-                        duplicate.awaitMembers(members -> duplicate.nameConflict().isPresent(), Duration.ofSeconds(10));
+                        duplicate.awaitMembers(
+                                members -> duplicate.nameConflict().isPresent(), Duration.ofSeconds(10));
                         assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
                         assertThat(health.health().getDetails().get("error").toString())
                                 .contains(holder.address().toString());
@@ -113,8 +116,9 @@ class StarterIT {
         application
                 .withClassLoader(new FilteredClassLoader(
                         "org.springframework.boot.health", "org.springframework.boot.actuate", "io.micrometer"))
-                .run(context ->
-                        assertThat(context).hasSingleBean(Grapevine.class).doesNotHaveBean(GrapevineHealthIndicator.class));
+                .run(context -> assertThat(context)
+                        .hasSingleBean(Grapevine.class)
+                        .doesNotHaveBean(GrapevineHealthIndicator.class));
     }
 
     @Test

@@ -1,8 +1,7 @@
 package dev.grapevine.examples.spring;
 
-import java.time.Duration;
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -105,8 +105,14 @@ class ThreeInstancesIT {
         }
     }
 
-/** Polls a path until it returns 200 and a matching body. */
-private void awaitResponse(int port, String path, Predicate<String> expected) { await(path).atMost(Duration.ofMinutes(1)).until(() -> get(port, path), response -> response.statusCode() == 200 && expected.test(response.body())); }
+    /** Polls a path until it returns 200 and a matching body. */
+    private void awaitResponse(int port, String path, Predicate<String> expected) {
+        await(path)
+                .atMost(Duration.ofMinutes(1))
+                .until(
+                        () -> get(port, path),
+                        response -> response.statusCode() == 200 && expected.test(response.body()));
+    }
 
     private HttpResponse<String> get(int port, String path) throws Exception {
         return http.send(HttpRequest.newBuilder(uri(port, path)).build(), BodyHandlers.ofString());
