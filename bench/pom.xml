@@ -14,7 +14,6 @@
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-examples</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
   </dependencies>
@@ -23,7 +22,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- JMH's generated classes are nobody's to mend, so neither lint nor Error Prone reads this module. -->
+          <!-- No lint or Error Prone here: they would fail on JMH's generated code. -->
           <annotationProcessorPaths combine.self="override">
             <path><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></path>
           </annotationProcessorPaths>

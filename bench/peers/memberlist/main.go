@@ -1,4 +1,4 @@
-// Measures HashiCorp's memberlist with the scenario of SpreadBench.java, and prints the same lines.
+// Measures HashiCorp's memberlist with the scenario of BroadcastBench.java, and prints the same lines.
 package main
 
 import (
@@ -114,9 +114,9 @@ func main() {
 	time.Sleep(5 * time.Second)
 	bytes, cpu := sentBytes(), cpuMillis()
 	time.Sleep(10 * time.Second)
-	say("idle, bytes a second and member", (sentBytes()-bytes)/10/float64(members))
-	say("idle, processor ms a second and member", (cpuMillis()-cpu)/10/float64(members))
-	say("resident memory, growth, KiB a member", (residentKiB()-emptyKiB)/float64(members))
+	say("idle, bytes per second and member", (sentBytes()-bytes)/10/float64(members))
+	say("idle, CPU ms per second and member", (cpuMillis()-cpu)/10/float64(members))
+	say("resident memory, growth, KiB per member", (residentKiB()-emptyKiB)/float64(members))
 
 	var millis []float64
 	for i := 0; i < single; i++ {
@@ -151,10 +151,10 @@ func main() {
 		say("500 messages of one sender, 99 % delivered, s", took)
 	}
 	time.Sleep(500 * time.Millisecond)
-	say("processor time for these 500, ms a member", (cpuMillis()-cpu)/float64(members))
-	say("bytes a message and member", (sentBytes()-bytes)/burst/float64(members))
+	say("CPU time for these 500, ms per member", (cpuMillis()-cpu)/float64(members))
+	say("bytes per message and member", (sentBytes()-bytes)/burst/float64(members))
 
-	say("whole process after them, KiB a member", residentKiB()/float64(members))
+	say("whole process after them, KiB per member", residentKiB()/float64(members))
 
 	begin = time.Now()
 	victim := members / 2

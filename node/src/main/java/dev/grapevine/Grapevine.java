@@ -589,8 +589,9 @@ public final class Grapevine implements AutoCloseable {
         }
 
         /**
-         * Sets how long a failed member stays in the member list; the default is three days. It is then reaped together
-         * with its state, and an event reports config. The shortest setting in the cluster applies.
+         * Sets how long a member stays failed before it is reaped; the default is three days. As with {@link
+         * Grapevine#forceLeave}, its status then becomes {@code LEFT} and its node state is deleted; later it is
+         * dropped from the member list. The shortest setting in the cluster applies.
          */
         public Builder reapFailedAfter(Duration duration) {
             config.reapFailedAfter = positive("reapFailedAfter", duration);

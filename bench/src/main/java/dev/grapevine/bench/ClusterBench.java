@@ -19,10 +19,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures 100 real nodes in one process, with the timing for one data centre: how fast they join, how fast they detect
- * a killed process, and what they cost when idle. Prints each figure with its goal and the figure of a good peer.
+ * Measures a cluster on real sockets in one process, with the LAN profile: join time, detection of a killed process,
+ * and idle cost. Prints each result with its goal and a reference value from another library.
  *
- * <p>Arguments: the number of nodes (100), killed processes (5), seconds of idleness to measure (20).
+ * <p>Arguments: nodes (100), killed processes (5), idle seconds to measure (20).
  */
 public final class ClusterBench {
     private static final int IP_UDP_BYTES = 28;
@@ -35,7 +35,7 @@ public final class ClusterBench {
         int kills = args.length > 1 ? Integer.parseInt(args[1]) : 5;
         int seconds = args.length > 2 ? Integer.parseInt(args[2]) : 20;
         try (EventLoop warm = EventLoop.start("warm")) {
-            join(warm, 20, true, new ArrayList<>()); // warms up the compiler
+            join(warm, 20, true, new ArrayList<>()); // JIT warm-up
         }
         double emptyKib = residentKib();
         System.out.printf(Locale.ROOT, "%-46s %12s %10s %10s %8s%n", "", "measured", "goal", "peer", "ratio");
@@ -95,7 +95,7 @@ public final class ClusterBench {
                             "-XX:+UseSerialGC",
                             "-cp",
                             System.getProperty("java.class.path"),
-                            Victim.class.getName(),
+                            IdleNode.class.getName(),
                             name,
                             nodes.get(0).address().toString())
                     .redirectErrorStream(true)
@@ -119,9 +119,9 @@ public final class ClusterBench {
                 killed[0] = System.nanoTime();
                 child.destroyForcibly();
                 if (!all.await(120, TimeUnit.SECONDS)) {
-                    System.out.println(name + " was seen dead by only " + seen.size() + " of " + nodes.size());
+                    System.out.println(name + " was declared failed by only " + seen.size() + " of " + nodes.size());
                 }
-                for (AutoCloseable each : subscriptions) close(each);
+                for (AutoCloseable subscription : subscriptions) close(subscription);
                 List<Double> times = new ArrayList<>(seen);
                 Collections.sort(times);
                 if (times.isEmpty()) continue;
@@ -142,8 +142,8 @@ public final class ClusterBench {
     private static void close(AutoCloseable subscription) {
         try {
             subscription.close();
-        } catch (Exception impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -158,14 +158,14 @@ public final class ClusterBench {
         for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
             if (line.startsWith("VmRSS:")) return Double.parseDouble(line.replaceAll("[^0-9]", ""));
         }
-        throw new IOException("this system does not tell the resident memory of a process");
+        throw new IOException("cannot read the resident set size on this system");
     }
 
-    private static void row(String what, double measured, double goal, double peer) {
+    private static void row(String label, double measured, double goal, double peer) {
         System.out.printf(
                 Locale.ROOT,
                 "%-46s %12.3f %10.2f %10s %8s%n",
-                what,
+                label,
                 measured,
                 goal,
                 Double.isNaN(peer) ? "-" : String.format(Locale.ROOT, "%.2f", peer),

@@ -16,7 +16,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures the cost of a packet on its way out (open, close) and in (body), in clear and sealed. */
+/** Measures framing a packet for sending and unwrapping it on receipt, in plaintext and encrypted. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -25,7 +25,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 public class EnvelopeBenchmark {
     @Param({"false", "true"})
-    boolean sealed;
+    boolean encrypted;
 
     /** Bytes in the body: a bare probe, and a packet full of updates. */
     @Param({"20", "1200"})
@@ -38,7 +38,7 @@ public class EnvelopeBenchmark {
 
     @Setup
     public void encodeOnce() {
-        envelope = new Envelope("bench", sealed ? KeyRing.of(new byte[32]) : null, 42);
+        envelope = new Envelope("bench", encrypted ? KeyRing.of(new byte[32]) : null, 42);
         content = new byte[bodyBytes];
         send();
         received = ByteBuffer.wrap(java.util.Arrays.copyOf(outgoing.array(), outgoing.position()));

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Measures a storm of joins: all nodes start at once in one process with one seed, until each knows all. Every round
- * prints a line; the first ones include the compiler's work.
+ * Measures a join storm: all nodes start at once in one process with one seed, until each knows all others. Prints one
+ * line per round; the first rounds include JIT compilation.
  *
- * <p>Arguments: the number of nodes (100), rounds (5), loops (1).
+ * <p>Arguments: nodes (100), rounds (5), event loops (1).
  */
 public final class JoinBench {
     private JoinBench() {}

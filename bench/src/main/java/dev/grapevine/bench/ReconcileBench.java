@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * Measures bytes, round trips and processor time (both sides together) of an exchange between two nodes. Their sets
- * differ in some entries, half of them on each side. Arguments: entries in common, then numbers of differences.
+ * Measures bytes, round trips and CPU time (both sides) of a set reconciliation between two nodes, with half of the
+ * differences on each side. Arguments: common entries, then numbers of differences.
  *
  * <p>{@code java -cp ... dev.grapevine.bench.ReconcileBench 100000 0 1 8 64 1000 10000}
  */
@@ -64,13 +64,13 @@ public final class ReconcileBench {
         }
     }
 
-    /** Makes some changes, then runs one exchange. Returns the processor time of the exchange. */
+    /** Adds differences and runs one reconciliation. Returns its CPU time. */
     private long exchange(int differences) {
         for (int i = 0; i < differences; i++) {
             long id = random.nextLong() >>> 16;
             sets.get(random.nextInt(2)).put(id, id);
         }
-        // Processor time, because other programs may run at the same time.
+        // CPU time, so that other programs do not affect the result.
         long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
 
         perform(nodes.get(0).start(address(1), 0));

@@ -28,7 +28,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Measures what recording adds to one received packet and its answer: compare the runs with and without. */
+/** Measures the overhead of recording on one received packet and its reply. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -36,16 +36,16 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 5, time = 1)
 public class RecorderBenchmark {
-    record Nothing() {}
+    record NoSettings() {}
 
-    /** Sends back what it gets. */
+    /** Echoes packets. */
     private static final class Echo implements Machine {
         @Override
         public void handle(Input input, long nowNanos, Effects effects) {
             if (!(input instanceof Input.Datagram(Address from, ByteBuffer packet))) return;
-            ByteBuffer answer = effects.buffer(packet.remaining());
-            answer.put(packet.array(), packet.position(), packet.remaining());
-            effects.add(new Effect.SendDatagram(from, answer.flip()));
+            ByteBuffer reply = effects.buffer(packet.remaining());
+            reply.put(packet.array(), packet.position(), packet.remaining());
+            effects.add(new Effect.SendDatagram(from, reply.flip()));
         }
 
         @Override
@@ -70,27 +70,27 @@ public class RecorderBenchmark {
     @Setup
     public void begin() throws IOException {
         directory = Files.createTempDirectory("recorder-bench");
-        recorder = Recorder.open(RecorderSettings.in(directory), "echo", "bench", 1, new Nothing());
+        recorder = Recorder.open(RecorderSettings.in(directory), "echo", "bench", 1, new NoSettings());
         machine = recorded ? recorder.wrap(new Echo()) : new Echo();
         input = new Input.Datagram(Address.loopback(7946), ByteBuffer.wrap(new byte[sizeBytes]));
     }
 
     @Benchmark
-    public int packetAndAnswer() {
+    public int packetAndReply() {
         machine.handle(input, now += 1_000, effects);
         int count = effects.list().size();
         effects.clear();
         return count;
     }
 
-    /** Prints how many inputs the disk missed: a benchmark sends them much faster than a network. */
+    /** Prints how many inputs were dropped, since a benchmark produces them much faster than a network. */
     @TearDown
     public void end() throws IOException {
         recorder.close();
         if (recorded) System.out.println("inputs lost to the disk: " + recorder.lostInputs());
         try (Stream<Path> all = Files.walk(directory)) {
             List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-            for (Path each : deepestFirst) Files.delete(each);
+            for (Path path : deepestFirst) Files.delete(path);
         }
     }
 }

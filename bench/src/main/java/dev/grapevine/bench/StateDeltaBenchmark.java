@@ -30,10 +30,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/**
- * Measures the answer to a peer that lacks the newest updates of a node with ten thousand facts: packed, encoded, ready
- * to send.
- */
+/** Measures building the delta for a peer that lacks the latest updates of a node with 10,000 keys. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -41,11 +38,11 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class StateDeltaBenchmark {
-    private static final int FACTS = 10_000;
+    private static final int KEYS = 10_000;
     private static final Address PEER = Address.loopback(1);
 
     /** A node that knows only itself. */
-    private record Alone(long nowNanos, Member self) implements ProtocolContext {
+    private record SingleNodeContext(long nowNanos, Member self) implements ProtocolContext {
         @Override
         public long epochMillis() {
             return nowNanos / 1_000_000;
@@ -84,7 +81,7 @@ public class StateDeltaBenchmark {
 
     /** How many updates the peer lacks. */
     @Param({"1", "100", "2000"})
-    int lacking;
+    int missing;
 
     private final StateReplica replica = new StateReplica(
             "a",
@@ -92,31 +89,31 @@ public class StateDeltaBenchmark {
             new StateSettings(200_000_000L, 10_000_000_000L, 1L << 40, 1_000_000, 256 << 20, 1e9),
             RandomGeneratorFactory.of("L64X128MixRandom").create(1));
     private final Member self = new Member("a", 1, 0, Status.ALIVE, PEER, Tags.NONE, 1, 1);
-    private Input<StateMessage, StateCommand> ask = new Input.Tick<>();
+    private Input<StateMessage, StateCommand> request = new Input.Tick<>();
     private final List<Effect<StateMessage>> effects = new ArrayList<>();
     private long nowNanos;
 
-    /** Writes the facts. */
+    /** Writes the keys. */
     @Setup
     public void write() {
-        for (int i = 0; i < FACTS; i++) {
+        for (int i = 0; i < KEYS; i++) {
             nowNanos += 1_000_000;
             replica.handle(
                     new Input.CommandReceived<>(
                             i, new StateCommand.Write(StateKey.nodeState("a", "key-" + i), new byte[16], null, false)),
-                    new Alone(nowNanos, self),
+                    new SingleNodeContext(nowNanos, self),
                     effects);
             effects.clear();
         }
         long origin = replica.nodeStateOrigin().hash();
-        ask = new Input.Received<>(
-                PEER, new StateMessage.Request(List.of(new StateMessage.Mark(origin, FACTS - lacking, 0))));
+        request = new Input.Received<>(
+                PEER, new StateMessage.Request(List.of(new StateMessage.Mark(origin, KEYS - missing, 0))));
     }
 
-    /** Answers one request; returns how many messages that took. */
+    /** Handles one request and returns the number of messages sent. */
     @Benchmark
-    public int answer() {
-        replica.handle(ask, new Alone(++nowNanos, self), effects);
+    public int buildDelta() {
+        replica.handle(request, new SingleNodeContext(++nowNanos, self), effects);
         int messages = effects.size();
         effects.clear();
         return messages;

@@ -1,3 +1,3 @@
-/** Benchmarks of the hot paths: bytes in, bytes out. */
+/** Microbenchmarks (JMH) and cluster benchmarks. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.bench;

@@ -51,8 +51,8 @@ public class CodecBenchmark {
     private final ByteBuffer outgoing = ByteBuffer.allocate(PACKET_BYTES);
     private final ByteBuffer encodedPing = encoded(ping);
     private final ByteBuffer encodedAlive = encoded(alive);
-    private final Envelope clear = new Envelope("bench", null, 1);
-    private final Envelope sealed = new Envelope("bench", KeyRing.of(new byte[32]), 1);
+    private final Envelope plaintext = new Envelope("bench", null, 1);
+    private final Envelope encrypted = new Envelope("bench", KeyRing.of(new byte[32]), 1);
     private final Effects effects = new Effects();
     private NodeMachine node = node();
     private ByteBuffer pingPacket = ByteBuffer.allocate(0);
@@ -64,7 +64,7 @@ public class CodecBenchmark {
     }
 
     private static NodeMachine node() {
-        MembershipSettings times = MembershipSettings.of(Profile.LAN);
+        MembershipSettings membership = MembershipSettings.of(Profile.LAN);
         Member self = member(0);
         return new NodeMachine(
                 new NodeSettings(
@@ -75,8 +75,8 @@ public class CodecBenchmark {
                         Tags.NONE,
                         null,
                         1,
-                        times,
-                        new RumorSettings(times.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
+                        membership,
+                        new RumorSettings(membership.gossipIntervalNanos(), 1, GossipMode.PUSH_PULL, false),
                         List.of(),
                         ProtocolSettings.DEFAULT),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
@@ -97,9 +97,9 @@ public class CodecBenchmark {
         effects.clear();
         Message toNode = new Message.Ping(300, member(0).identityTag(), 1);
         ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
-        clear.beginPacket(packet);
+        plaintext.beginPacket(packet);
         TypedMessage.of(toNode).put(packet);
-        clear.finishPacket(packet, 0);
+        plaintext.finishPacket(packet, 0);
         pingPacket = ByteBuffer.wrap(Arrays.copyOf(packet.array(), packet.position()));
     }
 
@@ -134,16 +134,16 @@ public class CodecBenchmark {
         return message;
     }
 
-    /** Fills a packet with updates, to the byte, in clear. */
+    /** Fills a plaintext packet with updates. */
     @Benchmark
     public int pack() {
-        return pack(clear, Envelope.PLAINTEXT_OVERHEAD_BYTES);
+        return pack(plaintext, Envelope.PLAINTEXT_OVERHEAD_BYTES);
     }
 
-    /** As above, sealed. */
+    /** Fills a packet with updates and encrypts it. */
     @Benchmark
-    public int packAndSeal() {
-        return pack(sealed, Envelope.ENCRYPTED_OVERHEAD_BYTES);
+    public int packAndEncrypt() {
+        return pack(encrypted, Envelope.ENCRYPTED_OVERHEAD_BYTES);
     }
 
     private int pack(Envelope envelope, int overheadBytes) {
@@ -158,9 +158,9 @@ public class CodecBenchmark {
         return packed;
     }
 
-    /** A whole node receives a probe and answers. The records of inputs, effects and messages are created anew. */
+    /** A whole node handles a ping and sends the ack, including allocating inputs, effects and messages. */
     @Benchmark
-    public int answerPing() {
+    public int handlePing() {
         node.handle(new Input.Datagram(member0, pingPacket), nowNanos += 1000, effects);
         int count = effects.list().size();
         effects.clear();

@@ -39,10 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the dependencies between modules and the purity of protocols, as docs/architecture.md states them. */
 class ArchitectureTest {
-    /**
-     * The allowed imports: from each module folder to the module folders that it may use. A new module needs its line
-     * here.
-     */
+    /** The modules that each module may depend on, by directory name. Every shipped module needs an entry. */
     private static final Map<String, Set<String>> ARROWS = Map.ofEntries(
             entry("core", Set.of()),
             entry("node", Set.of("core")),
@@ -173,7 +170,7 @@ class ArchitectureTest {
             return Set.of("nanoTime", "currentTimeMillis", "getenv").contains(name);
         if (owner.isEquivalentTo(Math.class) || owner.isEquivalentTo(StrictMath.class)) return name.equals("random");
         if (owner.isEquivalentTo(UUID.class)) return name.equals("randomUUID");
-        if (owner.isEquivalentTo(Collections.class)) // the variant with only a list makes its own random numbers
+        if (owner.isEquivalentTo(Collections.class)) // the overload without a Random uses a global one
         return name.equals("shuffle") && target.getRawParameterTypes().size() == 1;
         if (owner.isEquivalentTo(RandomGenerator.class)) return name.equals("of") || name.equals("getDefault");
         if (owner.isEquivalentTo(RandomGeneratorFactory.class)) return name.equals("create") && noArguments;
@@ -194,7 +191,7 @@ class ArchitectureTest {
         return type.getPackageName().startsWith("dev.grapevine");
     }
 
-    /** The folder of the module whose build made {@code type}. */
+    /** Returns the directory name of the module that contains {@code type}. */
     private static String moduleOf(JavaClass type) {
         JavaClass named = type.isArray() ? type.getBaseComponentType() : type;
         String path = named.getSource()

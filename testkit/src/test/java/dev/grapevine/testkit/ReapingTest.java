@@ -1,5 +1,7 @@
 package dev.grapevine.testkit;
 
+import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
@@ -36,10 +38,10 @@ class ReapingTest {
 
         cluster.runFor(Duration.ofMinutes(2));
         for (Grapevine node : cluster.up()) {
-            assertThat(node.member("node-2").map(member -> member.status()))
-                    .isNotEqualTo(java.util.Optional.of(dev.grapevine.membership.Status.FAILED));
+            assertThat(node.member("node-2").map(Member::status)).contains(Status.LEFT);
             assertThat(node.state().nodeState().of("node-2")).isEmpty();
         }
-        assertThat(changes).endsWith(Kind.FAILED, Kind.REAPED);
+        
+cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED)); assertThat(cluster.node(1).member("node-2")).isEmpty(); assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
     }
 }

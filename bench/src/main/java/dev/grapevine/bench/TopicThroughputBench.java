@@ -26,18 +26,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Measures how many messages a second one publisher brings to all nodes of a process, for each guarantee. For
- * comparison, it also measures a plain TCP fan-out: one connection from the publisher to each other node. Every message
- * is written to each connection behind its length, in batches of what is at hand.
+ * Measures the topic throughput from one publisher to all nodes in one process, for each guarantee. The baseline is a
+ * plain TCP fan-out with one connection per subscriber and length-prefixed messages in small batches.
  *
- * <p>Arguments: nodes (10), bytes of a message (128), seconds for each (5).
+ * <p>Arguments: nodes (10), message bytes (128), seconds per measurement (5).
  */
-public final class StormBench {
+public final class TopicThroughputBench {
     private static final int OUTSTANDING = 512;
     private static final OperatingSystemMXBean SYSTEM =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
-    private StormBench() {}
+    private TopicThroughputBench() {}
 
     /** Runs the benchmark. */
     public static void main(String[] args) throws IOException, InterruptedException {
@@ -46,17 +45,17 @@ public final class StormBench {
         double seconds = args.length > 2 ? Double.parseDouble(args[2]) : 5;
         System.out.printf(
                 "%-10s %12s %14s %12s %10s %10s%n",
-                "way", "messages/s", "deliveries/s", "CPU us each", "received", "sent");
-        tcp(nodes, size, seconds / 2, false); // warms up the compiler
+                "guarantee", "messages/s", "deliveries/s", "CPU us each", "received", "sent");
+        tcp(nodes, size, seconds / 2, false); // JIT warm-up
         tcp(nodes, size, seconds, true);
         for (Guarantee guarantee : Guarantee.values()) topics(nodes, size, seconds, guarantee);
     }
 
-    private static void row(String way, long messages, long deliveries, double seconds, long cpu, String more) {
+    private static void row(String label, long messages, long deliveries, double seconds, long cpu, String more) {
         System.out.printf(
                 Locale.ROOT,
                 "%-10s %12.0f %14.0f %12.2f %s%n",
-                way,
+                label,
                 messages / seconds,
                 deliveries / seconds,
                 cpu / 1e3 / deliveries,
@@ -84,7 +83,7 @@ public final class StormBench {
                     if (event instanceof TopicEvent.Delivered) received.incrementAndGet();
                 });
             Topic topic = nodes.getFirst().topic("storm").withGuarantee(guarantee);
-            publish(topic, size, seconds / 2); // warms up the compiler, and builds the tree
+            publish(topic, size, seconds / 2); // JIT warm-up; also builds the broadcast tree
             settle(received);
             long before = received.get();
             long cpu = SYSTEM.getProcessCpuTime();
@@ -169,14 +168,14 @@ public final class StormBench {
             long until = began + (long) (seconds * 1e9);
             long published = 0;
             while (System.nanoTime() < until) {
-                for (DataOutputStream one : out) {
-                    one.writeInt(size);
-                    one.write(bytes);
+                for (DataOutputStream stream : out) {
+                    stream.writeInt(size);
+                    stream.write(bytes);
                 }
-                // As our publisher does: one system call for what is at hand, and no long wait.
-                if (++published % 8 == 0) for (DataOutputStream one : out) one.flush();
+                // Small batches, like our publisher.
+                if (++published % 8 == 0) for (DataOutputStream stream : out) stream.flush();
             }
-            for (DataOutputStream one : out) one.flush();
+            for (DataOutputStream stream : out) stream.flush();
             double took = (settle(received) - began) / 1e9;
             if (shown) row("plain TCP", published, received.get(), took, SYSTEM.getProcessCpuTime() - cpu, "");
         } finally {
@@ -190,7 +189,7 @@ public final class StormBench {
                 in.readFully(new byte[in.readInt()]); // a new array for each message, as a subscriber gets
                 received.incrementAndGet();
             }
-        } catch (IOException over) {
+        } catch (IOException e) {
             // The sender has closed it.
         }
     }

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A topic with default settings. */
-final class GrapevineSpreader implements Spreader {
+final class GrapevineBroadcast implements BroadcastCluster {
     private final List<Grapevine> nodes = new ArrayList<>();
-    private final Arrivals arrivals;
+    private final Deliveries arrivals;
     private volatile double loss;
-    private final Environment world = ((SocketEnvironment) Environment.current())
+    private final Environment environment = ((SocketEnvironment) Environment.current())
             .withFilter((peer, outgoing) ->
                     outgoing || loss == 0 || ThreadLocalRandom.current().nextDouble() >= loss);
 
-    GrapevineSpreader(Arrivals arrivals) {
+    GrapevineBroadcast(Deliveries arrivals) {
         this.arrivals = arrivals;
     }
 
@@ -25,14 +25,14 @@ final class GrapevineSpreader implements Spreader {
         int member = nodes.size();
         Grapevine.Builder builder = Grapevine.builder("member-" + member);
         if (member > 0) builder.seeds("127.0.0.1:" + nodes.getFirst().port());
-        Grapevine node = world.start(builder::start);
+        Grapevine node = environment.start(builder::start);
         node.topic("bench").subscribe(message -> arrivals.arrived(member, message.bytes()));
         node.state().lwwMap("bench").listen("", change -> arrivals.arrived(member, change.bytes()));
         nodes.add(node);
     }
 
     @Override
-    public int sees(int member) {
+    public int liveMembers(int member) {
         return nodes.get(member).liveMembers();
     }
 
@@ -42,7 +42,7 @@ final class GrapevineSpreader implements Spreader {
     }
 
     @Override
-    public void publishAtOnce(int member, byte[] message) {
+    public void publishAsync(int member, byte[] message) {
         nodes.get(member).topic("bench").publish(message);
     }
 
@@ -53,7 +53,7 @@ final class GrapevineSpreader implements Spreader {
     }
 
     @Override
-    public boolean lose(double share) {
+    public boolean setLoss(double share) {
         loss = share;
         return true;
     }

@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** scalecube-cluster's gossip with its default settings, which are meant for one data centre. */
-final class ScalecubeSpreader implements Spreader {
+/** scalecube-cluster's gossip with its default (LAN) settings. */
+final class ScalecubeBroadcast implements BroadcastCluster {
     private final List<Cluster> members = new ArrayList<>();
-    private final Arrivals arrivals;
+    private final Deliveries arrivals;
 
-    ScalecubeSpreader(Arrivals arrivals) {
+    ScalecubeBroadcast(Deliveries arrivals) {
         this.arrivals = arrivals;
     }
 
@@ -38,11 +38,11 @@ final class ScalecubeSpreader implements Spreader {
     }
 
     @Override
-    public int sees(int member) {
+    public int liveMembers(int member) {
         return members.get(member).members().size();
     }
 
-    /** Completes when the gossip has spread, which takes seconds; so a sender does not wait. */
+    /** Does not wait for the result, which completes only after the gossip has spread, seconds later. */
     @Override
     public void publish(int member, byte[] message) {
         members.get(member)

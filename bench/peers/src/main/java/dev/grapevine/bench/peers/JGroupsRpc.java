@@ -10,14 +10,14 @@ import org.jgroups.blocks.RequestOptions;
 import org.jgroups.blocks.RpcDispatcher;
 
 /** JGroups' {@link RpcDispatcher} on a stack that JGroups ships, with method ids as its own benchmark uses them. */
-public final class JGroupsCaller implements Caller {
+public final class JGroupsRpc implements RpcCluster {
     private final List<JChannel> channels = new ArrayList<>();
     private final List<RpcDispatcher> dispatchers = new ArrayList<>();
     private final List<Address> addresses = new ArrayList<>();
 
     /** @param stack {@code udp.xml} or {@code tcp.xml} */
-    JGroupsCaller(int members, String stack) throws Exception {
-        Method echo = JGroupsCaller.class.getMethod("echo", byte[].class);
+    JGroupsRpc(int members, String stack) throws Exception {
+        Method echo = JGroupsRpc.class.getMethod("echo", byte[].class);
         for (int i = 0; i < members; i++) {
             JChannel channel = new JChannel(stack);
             RpcDispatcher dispatcher = new RpcDispatcher(channel, this);
@@ -31,15 +31,15 @@ public final class JGroupsCaller implements Caller {
     }
 
     /** Called by JGroups. */
-    public static byte[] echo(byte[] question) {
-        return question;
+    public static byte[] echo(byte[] payload) {
+        return payload;
     }
 
     @Override
-    public byte[] ask(int from, int to, byte[] question) throws Exception {
+    public byte[] request(int from, int to, byte[] payload) throws Exception {
         return dispatchers
                 .get(from)
-                .callRemoteMethod(addresses.get(to), new MethodCall((short) 0, question), RequestOptions.SYNC());
+                .callRemoteMethod(addresses.get(to), new MethodCall((short) 0, payload), RequestOptions.SYNC());
     }
 
     @Override

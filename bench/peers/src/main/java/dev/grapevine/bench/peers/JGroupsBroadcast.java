@@ -12,13 +12,13 @@ import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.Util;
 
 /** A channel with a stack that JGroups ships. */
-final class JGroupsSpreader implements Spreader {
+final class JGroupsBroadcast implements BroadcastCluster {
     private final List<JChannel> channels = new ArrayList<>();
-    private final Arrivals arrivals;
+    private final Deliveries arrivals;
     private final String stack;
 
     /** @param stack {@code udp.xml} or {@code tcp.xml} */
-    JGroupsSpreader(Arrivals arrivals, String stack) {
+    JGroupsBroadcast(Deliveries arrivals, String stack) {
         this.arrivals = arrivals;
         this.stack = stack;
     }
@@ -39,7 +39,7 @@ final class JGroupsSpreader implements Spreader {
     }
 
     @Override
-    public int sees(int member) {
+    public int liveMembers(int member) {
         return channels.get(member).getView().size();
     }
 
@@ -49,7 +49,7 @@ final class JGroupsSpreader implements Spreader {
     }
 
     @Override
-    public boolean lose(double share) throws Exception {
+    public boolean setLoss(double share) throws Exception {
         if (!stack.equals("udp.xml")) return false;
         for (JChannel channel : channels)
             if (channel.isConnected())

@@ -1,7 +1,7 @@
 package dev.grapevine.bench.peers;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.grapevine.bench.peers.Spreader.Arrivals;
+import dev.grapevine.bench.peers.BroadcastCluster.Deliveries;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -24,23 +24,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Many members in one process, from a cold start, one library after the other: how fast they join, how fast a message
- * reaches all, and what that costs. Each library has a JVM and a network namespace of its own, which needs root.
+ * Compares libraries with many members in one process, from a cold start: join time, broadcast latency and throughput,
+ * and their cost. Each library runs in its own JVM and network namespace, which needs root.
  */
-public final class SpreadBench {
+public final class BroadcastBench {
     private static final int BYTES = 128;
     private static final int SINGLE = 20;
-    private static final int WRITES = SINGLE; // the numbers of messages begin here
+    private static final int WRITES = SINGLE; // first message number of each phase
     private static final int BURST = 2 * SINGLE;
     private static final int BURST_MESSAGES = 500;
     private static final int FLOOD = BURST + BURST_MESSAGES;
     private static final int FLOOD_MESSAGES = 5_000;
     private static final int WARM = FLOOD + FLOOD_MESSAGES;
     private static final int WARM_PUBLISHERS = 10;
-    private static final int CALM = WARM + 2 * WARM_PUBLISHERS;
-    private static final int TROUBLED = CALM + BURST_MESSAGES;
-    private static final int ALL = TROUBLED + BURST_MESSAGES;
-    private static final int KILLED = 3; // the last members, in a troubled burst
+    private static final int WARM_BURST = WARM + 2 * WARM_PUBLISHERS;
+    private static final int FAULTY_BURST = WARM_BURST + BURST_MESSAGES;
+    private static final int ALL = FAULTY_BURST + BURST_MESSAGES;
+    private static final int KILLED = 3; // the last members, during the burst with faults
     private static final int SLOW = 3; // the members before them
     private static final double LOSS = 0.05;
     private static final List<String> LIBRARIES =
@@ -50,11 +50,11 @@ public final class SpreadBench {
     private final int members;
     private final AtomicIntegerArray arrived = new AtomicIntegerArray(ALL);
     private final AtomicLongArray lastNanos = new AtomicLongArray(ALL);
-    private final AtomicInteger atHealthy = new AtomicInteger(); // deliveries of the troubled burst
+    private final AtomicInteger atHealthy = new AtomicInteger(); // deliveries during the burst with faults
     private final AtomicInteger atSlow = new AtomicInteger();
     private final BitSet publishers = new BitSet(); // that have sent a message
 
-    private SpreadBench(int members) {
+    private BroadcastBench(int members) {
         this.members = members;
     }
 
@@ -62,7 +62,7 @@ public final class SpreadBench {
     public static void main(String[] arguments) throws Exception {
         int members = arguments.length > 0 ? Integer.parseInt(arguments[0]) : 50;
         if (arguments.length > 1 && arguments[1].equals("alone")) {
-            new SpreadBench(members).measure(arguments[2]);
+            new BroadcastBench(members).measure(arguments[2]);
             System.exit(0); // some libraries leave threads behind
         }
         List<String> libraries = arguments.length > 1 ? List.of(arguments).subList(1, arguments.length) : LIBRARIES;
@@ -85,7 +85,7 @@ public final class SpreadBench {
         } else {
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-            command.addAll(List.of("-cp", System.getProperty("java.class.path"), SpreadBench.class.getName()));
+            command.addAll(List.of("-cp", System.getProperty("java.class.path"), BroadcastBench.class.getName()));
             command.addAll(List.of("" + members, "alone", library));
         }
         Process process = new ProcessBuilder(command)
@@ -104,15 +104,15 @@ public final class SpreadBench {
         System.out.println(
                 members + " members in one process, messages of " + BYTES + " bytes; in brackets: times ours");
         Set<String> rows = new LinkedHashSet<>();
-        results.values().forEach(each -> rows.addAll(each.keySet()));
+        results.values().forEach(values -> rows.addAll(values.keySet()));
         System.out.printf("%-60s", "");
         results.keySet().forEach(library -> System.out.printf("| %-17s", library));
         System.out.println();
         for (String row : rows) {
             System.out.printf("%-60s", row);
             Double ours = results.values().iterator().next().get(row);
-            for (Map<String, Double> each : results.values()) {
-                Double value = each.get(row);
+            for (Map<String, Double> values : results.values()) {
+                Double value = values.get(row);
                 String ratio = value == null || ours == null || ours == 0
                         ? ""
                         : String.format(Locale.ROOT, " (%.1f)", value / ours);
@@ -125,72 +125,72 @@ public final class SpreadBench {
         }
     }
 
-    private static Spreader spreader(String library, Arrivals arrivals) {
+    private static BroadcastCluster create(String library, Deliveries arrivals) {
         return switch (library) {
-            case "Grapevine" -> new GrapevineSpreader(arrivals);
-            case "JGroups-UDP" -> new JGroupsSpreader(arrivals, "udp.xml");
-            case "JGroups-TCP" -> new JGroupsSpreader(arrivals, "tcp.xml");
-            case "scalecube" -> new ScalecubeSpreader(arrivals);
-            case "Pekko" -> new PekkoSpreader(arrivals);
-            default -> throw new IllegalArgumentException("no library is called " + library + ", but " + LIBRARIES);
+            case "Grapevine" -> new GrapevineBroadcast(arrivals);
+            case "JGroups-UDP" -> new JGroupsBroadcast(arrivals, "udp.xml");
+            case "JGroups-TCP" -> new JGroupsBroadcast(arrivals, "tcp.xml");
+            case "scalecube" -> new ScalecubeBroadcast(arrivals);
+            case "Pekko" -> new PekkoBroadcast(arrivals);
+            default -> throw new IllegalArgumentException("unknown library " + library + "; expected one of " + LIBRARIES);
         };
     }
 
     private void measure(String library) throws Exception {
         cpuNanos(); // loads its classes
         double emptyKiB = residentKiB();
-        Spreader spreader = spreader(library, this::arrived);
+        BroadcastCluster cluster = create(library, this::arrived);
         long begin = phase("joins");
-        for (int i = 0; i < members; i++) spreader.add();
-        if (!await(120, () -> all(spreader, members, -1))) return;
-        say("joined one after another, s", seconds(begin));
+        for (int i = 0; i < members; i++) cluster.add();
+        if (!await(120, () -> all(cluster, members, -1))) return;
+        report("joined one after another, s", seconds(begin));
         phase("");
-        spreader.settle();
+        cluster.settle();
         idle();
-        say("resident memory, growth, KiB a member", (residentKiB() - emptyKiB) / members);
+        report("resident memory, growth, KiB per member", (residentKiB() - emptyKiB) / members);
 
         if (!singles(0, "message", (member, bytes) -> {
-            spreader.publish(member, bytes);
+            cluster.publish(member, bytes);
             return true;
         })) return;
-        if (!singles(WRITES, "write", spreader::write)) return;
+        if (!singles(WRITES, "write", cluster::write)) return;
 
         long bytes = bytes();
         long cpu = cpuNanos();
         begin = phase("burst");
-        for (int i = 0; i < BURST_MESSAGES; i++) spreader.publish(0, message(BURST + i, 0));
+        for (int i = 0; i < BURST_MESSAGES; i++) cluster.publish(0, message(BURST + i, 0));
         boolean complete = await(60, () -> delivered(BURST, FLOOD) >= 0.99);
         double burst = seconds(begin);
         phase("");
-        say("share of the burst delivered", delivered(BURST, FLOOD));
-        if (complete) say("500 messages of one sender, 99 % delivered, s", burst);
+        report("share of the burst delivered", delivered(BURST, FLOOD));
+        if (complete) report("500 messages of one sender, 99 % delivered, s", burst);
         Thread.sleep(500);
-        say("processor time for these 500, ms a member", (cpuNanos() - cpu) / 1e6 / members);
-        say("bytes a message and member", (bytes() - bytes) / (double) BURST_MESSAGES / members);
+        report("CPU time for these 500, ms per member", (cpuNanos() - cpu) / 1e6 / members);
+        report("bytes per message and member", (bytes() - bytes) / (double) BURST_MESSAGES / members);
 
-        say("whole process after them, KiB a member", residentKiB() / members);
+        report("whole process after them, KiB per member", residentKiB() / members);
 
         begin = System.nanoTime();
-        for (int i = 0; i < FLOOD_MESSAGES; i++) spreader.publishAtOnce(0, message(FLOOD + i, 0));
+        for (int i = 0; i < FLOOD_MESSAGES; i++) cluster.publishAsync(0, message(FLOOD + i, 0));
         complete = await(25, () -> delivered(FLOOD, WARM) == 1);
-        if (complete) say("5,000 messages at once, all delivered, s", seconds(begin));
-        else say("5,000 messages at once, share delivered in 25 s", delivered(FLOOD, WARM));
+        if (complete) report("5,000 messages at once, all delivered, s", seconds(begin));
+        else report("5,000 messages at once, share delivered in 25 s", delivered(FLOOD, WARM));
 
         Thread.sleep(2_000);
         phase("warm");
-        warm(spreader);
+        warm(cluster);
         begin = phase("warm burst");
-        for (int i = 0; i < BURST_MESSAGES; i++) spreader.publish(0, message(CALM + i, 0));
-        if (await(60, () -> delivered(CALM, TROUBLED) >= 0.99))
-            say("warm: 500 messages, 99 % delivered, s", seconds(begin));
+        for (int i = 0; i < BURST_MESSAGES; i++) cluster.publish(0, message(WARM_BURST + i, 0));
+        if (await(60, () -> delivered(WARM_BURST, FAULTY_BURST) >= 0.99))
+            report("warm: 500 messages, 99 % delivered, s", seconds(begin));
         phase("");
         Thread.sleep(1_000);
 
         begin = System.nanoTime();
         int victim = members / 2;
-        if (!spreader.kill(victim) || !await(60, () -> all(spreader, members - 1, victim))) return;
-        say("killed member seen by all, s", seconds(begin));
-        if (victim < members - KILLED - SLOW) troubled(spreader);
+        if (!cluster.kill(victim) || !await(60, () -> all(cluster, members - 1, victim))) return;
+        report("killed member seen by all, s", seconds(begin));
+        if (victim < members - KILLED - SLOW) burstWithFaults(cluster);
     }
 
     private void idle() throws IOException, InterruptedException {
@@ -200,24 +200,24 @@ public final class SpreadBench {
         long begin = phase("idle");
         Thread.sleep(10_000);
         phase("");
-        say("idle, bytes a second and member", (bytes() - bytes) / seconds(begin) / members);
-        say("idle, processor ms a second and member", (cpuNanos() - cpu) / 1e6 / seconds(begin) / members);
+        report("idle, bytes per second and member", (bytes() - bytes) / seconds(begin) / members);
+        report("idle, CPU ms per second and member", (cpuNanos() - cpu) / 1e6 / seconds(begin) / members);
     }
 
-    /** A burst during which packets are lost, some members are killed, and some need a millisecond for each message. */
-    private void troubled(Spreader spreader) throws Exception {
-        if (!spreader.lose(LOSS)) return;
+    /** A burst with packet loss, killed members, and slow members that take a millisecond per message. */
+    private void burstWithFaults(BroadcastCluster cluster) throws Exception {
+        if (!cluster.setLoss(LOSS)) return;
         long begin = System.nanoTime();
         for (int i = 0; i < BURST_MESSAGES; i++) {
-            if (i == BURST_MESSAGES / 2) for (int k = 1; k <= KILLED; k++) spreader.kill(members - k);
-            spreader.publish(0, message(TROUBLED + i, 0));
+            if (i == BURST_MESSAGES / 2) for (int k = 1; k <= KILLED; k++) cluster.kill(members - k);
+            cluster.publish(0, message(FAULTY_BURST + i, 0));
         }
         int healthy = (members - 2 - KILLED - SLOW) * BURST_MESSAGES; // without the sender and the first victim
         if (await(60, () -> atHealthy.get() >= 0.99 * healthy))
-            say("500 with 5 % loss, 3 killed, 3 slow: 99 % delivered, s", seconds(begin));
+            report("500 with 5 % loss, 3 killed, 3 slow: 99 % delivered, s", seconds(begin));
         int due = healthy + SLOW * BURST_MESSAGES;
         await(60, () -> atHealthy.get() + atSlow.get() >= due);
-        say("of these, deliveries missing in the end", due - atHealthy.get() - atSlow.get());
+        report("of these, deliveries missing in the end", due - atHealthy.get() - atSlow.get());
     }
 
     private void arrived(int member, byte[] message) {
@@ -227,65 +227,65 @@ public final class SpreadBench {
         if (text.getInt() == member) return; // some libraries also deliver a message to its sender
         lastNanos.accumulateAndGet(number, now, Math::max);
         arrived.incrementAndGet(number);
-        if (number < TROUBLED || member >= members - KILLED) return;
+        if (number < FAULTY_BURST || member >= members - KILLED) return;
         boolean isSlow = member >= members - KILLED - SLOW;
         if (isSlow) LockSupport.parkNanos(1_000_000);
         (isSlow ? atSlow : atHealthy).incrementAndGet();
     }
 
-    private interface Sending {
+    private interface Sender {
         boolean send(int member, byte[] bytes) throws Exception;
     }
 
-    /** Sends some messages one after another. Returns false if one does not reach all others. */
-    private boolean singles(int first, String what, Sending sending) throws Exception {
-        phase(what + "s");
+    /** Sends messages one at a time. Returns false if one does not reach all other members. */
+    private boolean singles(int first, String label, Sender sender) throws Exception {
+        phase(label + "s");
         double[] millis = new double[SINGLE];
         for (int i = 0; i < SINGLE; i++) {
             int number = first + i;
             int from = ThreadLocalRandom.current().nextInt(members);
             publishers.set(from);
             long sent = System.nanoTime();
-            if (!sending.send(from, message(number, from))) return true; // the library cannot do this
+            if (!sender.send(from, message(number, from))) return true; // not supported by this library
             if (!await(20, () -> arrived.get(number) >= members - 1)) return false;
             millis[i] = (lastNanos.get(number) - sent) / 1e6;
             Thread.sleep(50);
         }
-        say("first " + what + " at all others, ms", millis[0]);
+        report("first " + label + " at all others, ms", millis[0]);
         Arrays.sort(millis);
-        say("one " + what + " at all others, median, ms", millis[SINGLE / 2]);
+        report("one " + label + " at all others, median, ms", millis[SINGLE / 2]);
         return true;
     }
 
-    /** Some members send their first two messages, now that the code is compiled. */
-    private void warm(Spreader spreader) throws Exception {
+    /** Measures the first two messages of some publishers, after JIT warm-up. */
+    private void warm(BroadcastCluster cluster) throws Exception {
         double[][] millis = new double[2][WARM_PUBLISHERS];
         int from = 0;
         for (int i = 0; i < WARM_PUBLISHERS; i++) {
             from = publishers.nextClearBit(from + 1) % members;
-            for (int turn = 0; turn < 2; turn++) {
-                int number = WARM + 2 * i + turn;
+            for (int attempt = 0; attempt < 2; attempt++) {
+                int number = WARM + 2 * i + attempt;
                 long sent = System.nanoTime();
-                spreader.publish(from, message(number, from));
+                cluster.publish(from, message(number, from));
                 if (!await(20, () -> arrived.get(number) >= members - 1)) return;
-                millis[turn][i] = (lastNanos.get(number) - sent) / 1e6;
+                millis[attempt][i] = (lastNanos.get(number) - sent) / 1e6;
                 Thread.sleep(50);
             }
         }
-        for (double[] each : millis) Arrays.sort(each);
-        say("warm: a member's first message at all others, median, ms", millis[0][WARM_PUBLISHERS / 2]);
-        say("warm: its second one, median, ms", millis[1][WARM_PUBLISHERS / 2]);
+        for (double[] values : millis) Arrays.sort(values);
+        report("warm: a member's first message at all others, median, ms", millis[0][WARM_PUBLISHERS / 2]);
+        report("warm: its second one, median, ms", millis[1][WARM_PUBLISHERS / 2]);
     }
 
-    /** The share of messages {@code first..end - 1} that arrived. */
+    /** Returns the delivered fraction of messages {@code first..end - 1}. */
     private double delivered(int first, int end) {
         long sum = 0;
         for (int i = first; i < end; i++) sum += Math.min(members - 1, arrived.get(i));
         return sum / (double) ((end - first) * (members - 1L));
     }
 
-    private boolean all(Spreader spreader, int count, int except) {
-        for (int i = 0; i < members; i++) if (i != except && spreader.sees(i) != count) return false;
+    private boolean all(BroadcastCluster cluster, int count, int except) {
+        for (int i = 0; i < members; i++) if (i != except && cluster.liveMembers(i) != count) return false;
         return true;
     }
 
@@ -302,15 +302,15 @@ public final class SpreadBench {
         return true;
     }
 
-    /** Tells a profiler what begins now, and returns the time. A phase without a name is left out. */
+    /** Prints a phase marker for the profiler and returns the time. Unnamed phases are not profiled. */
     private static long phase(String name) {
         long now = System.nanoTime();
         System.out.println(String.join(":", "phase", Long.toString(now), name));
         return now;
     }
 
-    private static void say(String what, double value) {
-        System.out.println(what + " = " + value);
+    private static void report(String label, double value) {
+        System.out.println(label + " = " + value);
     }
 
     private static double seconds(long beginNanos) {
@@ -327,7 +327,7 @@ public final class SpreadBench {
         return 0;
     }
 
-    /** Bytes sent on the namespace's only network. */
+    /** Returns the bytes sent on the namespace's loopback interface. */
     private static long bytes() throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/self/net/dev")))
             if (line.strip().startsWith("lo:"))

@@ -3,8 +3,8 @@ package dev.grapevine.bench;
 import dev.grapevine.Grapevine;
 
 /** A node in its own process, which waits to be killed. Arguments: its name and a seed. */
-public final class Victim {
-    private Victim() {}
+public final class IdleNode {
+    private IdleNode() {}
 
     /** Runs until the process ends. */
     public static void main(String[] args) throws InterruptedException {

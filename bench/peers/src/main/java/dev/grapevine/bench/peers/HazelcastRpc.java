@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /** Hazelcast's executor, with the serialization that its manual recommends for speed. */
-final class HazelcastCaller implements Caller {
-    /** Runs at the member that is asked. */
+final class HazelcastRpc implements RpcCluster {
+    /** Runs on the target member. */
     static final class Echo implements Callable<byte[]>, IdentifiedDataSerializable {
-        private byte[] question = {};
+        private byte[] payload = {};
 
         @Override
         public byte[] call() {
-            return question;
+            return payload;
         }
 
         @Override
@@ -37,12 +37,12 @@ final class HazelcastCaller implements Caller {
 
         @Override
         public void writeData(ObjectDataOutput out) throws IOException {
-            out.writeByteArray(question);
+            out.writeByteArray(payload);
         }
 
         @Override
         public void readData(ObjectDataInput in) throws IOException {
-            question = in.readByteArray();
+            payload = in.readByteArray();
         }
     }
 
@@ -50,7 +50,7 @@ final class HazelcastCaller implements Caller {
     private final List<IExecutorService> executors = new ArrayList<>();
     private final List<Member> members = new ArrayList<>();
 
-    HazelcastCaller(int members) {
+    HazelcastRpc(int members) {
         for (int i = 0; i < members; i++) {
             Config config = new Config().setClusterName("bench");
             config.setProperty("hazelcast.logging.type", "none").setProperty("hazelcast.phone.home.enabled", "false");
@@ -71,9 +71,9 @@ final class HazelcastCaller implements Caller {
     }
 
     @Override
-    public byte[] ask(int from, int to, byte[] question) throws Exception {
+    public byte[] request(int from, int to, byte[] payload) throws Exception {
         Echo echo = new Echo();
-        echo.question = question;
+        echo.payload = payload;
         return executors.get(from).submitToMember(echo, members.get(to)).get();
     }
 

@@ -15,14 +15,14 @@ import org.apache.pekko.cluster.pubsub.DistributedPubSub;
 import org.apache.pekko.cluster.pubsub.DistributedPubSubMediator;
 import org.apache.pekko.pattern.Patterns;
 
-/** Pekko Cluster's publish and subscribe, with the split brain resolver that its manual recommends. */
-final class PekkoSpreader implements Spreader {
+/** Pekko Cluster's distributed pub/sub, with the split brain resolver that its manual recommends. */
+final class PekkoBroadcast implements BroadcastCluster {
     /** Receives the messages of one member. */
     static final class Subscriber extends AbstractActor {
         private final int member;
-        private final Arrivals arrivals;
+        private final Deliveries arrivals;
 
-        Subscriber(int member, Arrivals arrivals) {
+        Subscriber(int member, Deliveries arrivals) {
             this.member = member;
             this.arrivals = arrivals;
             ActorRef mediator = DistributedPubSub.get(getContext().getSystem()).mediator();
@@ -40,9 +40,9 @@ final class PekkoSpreader implements Spreader {
     private static final int PORT = 25_520;
 
     private final List<ActorSystem> systems = new ArrayList<>();
-    private final Arrivals arrivals;
+    private final Deliveries arrivals;
 
-    PekkoSpreader(Arrivals arrivals) {
+    PekkoBroadcast(Deliveries arrivals) {
         this.arrivals = arrivals;
     }
 
@@ -66,14 +66,14 @@ final class PekkoSpreader implements Spreader {
     }
 
     @Override
-    public int sees(int member) {
+    public int liveMembers(int member) {
         CurrentClusterState state = Cluster.get(systems.get(member)).state();
         int live = 0;
-        for (var each : state.getMembers()) if (!state.getUnreachable().contains(each)) live++;
+        for (var peer : state.getMembers()) if (!state.getUnreachable().contains(peer)) live++;
         return live;
     }
 
-    /** Members learn of each other's subscriptions by gossip. A message reaches only those that its sender knows. */
+    /** Subscriptions spread by gossip, and a message reaches only the subscribers that its publisher knows. */
     @Override
     public void settle() throws Exception {
         for (ActorSystem system : systems) while (subscribers(system) < systems.size()) Thread.sleep(100);

@@ -10,12 +10,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs 100 nodes while other work keeps every core busy. No node may be reported dead; exits 1 if one is.
+ * Counts false failure declarations among 100 nodes while other processes saturate every CPU core; exits with 1 if
+ * there is any.
  *
- * <p>Arguments: the number of nodes (100), seconds (600).
+ * <p>Arguments: nodes (100), seconds (600).
  */
-public final class SoakBench {
-    private SoakBench() {}
+public final class CpuContentionBench {
+    private CpuContentionBench() {}
 
     /** Runs the benchmark. */
     public static void main(String[] args) throws Exception {
@@ -33,10 +34,10 @@ public final class SoakBench {
                     if (change.kind() != Kind.FAILED) return;
                     failed.incrementAndGet();
                     System.out.println(
-                            node.name() + " took " + change.member().name() + " for dead: " + change.evidence());
+                            node.name() + " declared " + change.member().name() + " failed: " + change.evidence());
                 });
             }
-            // Separate processes, like other services on the machine, twice as many as there are cores.
+            // Two busy processes per core.
             int hogs = 2 * Runtime.getRuntime().availableProcessors();
             for (int i = 0; i < hogs; i++) {
                 busy.add(new ProcessBuilder("sh", "-c", "while :; do :; done").start());
@@ -52,9 +53,9 @@ public final class SoakBench {
                         failed.get());
             }
         } finally {
-            for (Process each : busy) each.destroyForcibly();
+            for (Process process : busy) process.destroyForcibly();
         }
-        System.out.println(failed.get() == 0 ? "nobody was taken for dead" : failed.get() + " false failures");
+        System.out.println(failed.get() == 0 ? "no false failures" : failed.get() + " false failures");
         if (failed.get() > 0) System.exit(1);
     }
 }

@@ -1,4 +1,4 @@
-package dev.grapevine.bench;
+package dev.grapevine.system.soak;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.RpcException;
@@ -27,30 +27,30 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One member of the cluster that {@code bench/soak} runs, in a process of its own. It uses everything that the library
- * offers, and writes down what it did and what it saw: one line each, which begins with {@link System#nanoTime}, the
- * same clock for all processes of a computer. It prints a line when it is ready.
+ * One member of the soak test, in its own process. It uses every feature of the library and appends what it does and
+ * observes to a history file. Each line starts with {@link System#nanoTime}, which is the same clock for all processes
+ * on a Linux host. It prints one line when it is ready.
  *
- * <p>Arguments: name, address, seeds, directory for the state, file for the lines, number of members and agents.
+ * <p>Arguments: name, address, seeds, data directory, history file, cluster size.
  */
 public final class SoakMember {
-    private static final int JOBS = 10;
+    static final int JOBS = 10;
 
     private final String name;
-    private final String life;
+    private final String processId;
     private final Path lines;
     private final Grapevine node;
     private final Scheduler scheduler;
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(3);
-    private int number;
-    private int asked;
-    private volatile boolean ends;
+    private int published;
+    private int requests;
+    private volatile boolean stopping;
 
-    private SoakMember(String name, String address, String seeds, Path directory, Path lines, int everybody) {
+    private SoakMember(String name, String address, String seeds, Path directory, Path lines, int clusterSize) {
         this.name = name;
-        this.life = name + "/" + ProcessHandle.current().pid();
+        this.processId = name + "/" + ProcessHandle.current().pid();
         this.lines = lines;
-        write("begins " + life);
+        write("started " + processId);
         this.node = Grapevine.builder(name)
                 .bind(address)
                 .seeds(seeds)
@@ -58,7 +58,7 @@ public final class SoakMember {
                 .dataDirectory(directory)
                 .tags(Map.of("role", "soak"))
                 .start(this::listen);
-        this.scheduler = new Scheduler(node, everybody);
+        this.scheduler = new Scheduler(node, clusterSize);
     }
 
     /** Runs until the process ends. */
@@ -66,15 +66,15 @@ public final class SoakMember {
         new SoakMember(args[0], args[1], args[2], Path.of(args[3]), Path.of(args[4]), Integer.parseInt(args[5])).run();
     }
 
-    private static Topic news(Grapevine from) {
-        return from.topic("news").withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10));
+    private static Topic topic(Grapevine from) {
+        return from.topic("events").withGuarantee(Guarantee.FIFO).withRetention(Duration.ofMinutes(10));
     }
 
     private void listen(Grapevine starting) {
-        news(starting).subscribe(message -> write("got " + message.asString()));
-        news(starting).onLost(loss -> write("lost " + loss));
-        starting.rpc().onRequest("echo", call -> call.respond(call.asString()));
-        starting.onQuery("load", question -> question.respond(name));
+        topic(starting).subscribe(message -> write("received " + message.asString()));
+        topic(starting).onLost(loss -> write("lost " + loss));
+        starting.rpc().onRequest("echo", request -> request.respond(request.asString()));
+        starting.onQuery("load", request -> request.respond(name));
         starting.onMember(change -> {
             if (change.kind() == Kind.FAILED) write("failure " + change.member().name() + " " + change.evidence());
         });
@@ -82,7 +82,7 @@ public final class SoakMember {
 
     private void run() throws Exception {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            ends = true;
+            stopping = true;
             timer.shutdownNow();
             node.close();
             write("closed");
@@ -93,13 +93,13 @@ public final class SoakMember {
             String job = "job-" + i;
             scheduler.every(Duration.ofSeconds(20), job, due -> write("job " + job + " " + due));
         }
-        write("ready " + life);
+        write("ready " + processId);
         System.out.println("ready");
         every(1, () -> {
-            if (!isOver()) scheduler.tick(Instant.now());
+            if (!writesStopped()) scheduler.tick(Instant.now());
         });
-        every(10, this::speak);
-        every(10, this::ask);
+        every(10, this::publishAndWrite);
+        every(10, this::sendRequests);
         every(10, this::report);
         Thread.sleep(Long.MAX_VALUE);
     }
@@ -110,8 +110,8 @@ public final class SoakMember {
                 () -> {
                     try {
                         task.run();
-                    } catch (RuntimeException failed) {
-                        if (!ends) write("failed " + failed);
+                    } catch (RuntimeException e) {
+                        if (!stopping) write("failed " + e);
                     }
                 },
                 first,
@@ -119,34 +119,34 @@ public final class SoakMember {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** At the end nobody writes any more, so that all states can become equal. */
-    private boolean isOver() {
-        return Files.exists(lines.resolveSibling("over"));
+    /** Writes stop before the end of the test, so that the replicas can converge. */
+    private boolean writesStopped() {
+        return Files.exists(lines.resolveSibling("stop-writes"));
     }
 
-    /** Publishes a message, and writes to the shared state. */
-    private void speak() {
-        if (isOver()) return;
-        String text = life + " " + ++number;
-        write("saying " + text);
-        news(node).publish(text).join();
+    /** Publishes a message and writes to the replicated state. */
+    private void publishAndWrite() {
+        if (writesStopped()) return;
+        String text = processId + " " + ++published;
+        write("publishing " + text);
+        topic(node).publish(text).join();
         write("adding " + text);
         var members = node.state().set("members");
         CompletableFuture.allOf(
-                        node.state().counter("said").add(1),
-                        node.state().lwwMap("said").put(name, text),
+                        node.state().counter("published").add(1),
+                        node.state().lwwMap("published").put(name, text),
                         node.state()
                                 .lwwMap("mode")
                                 .put("k" + ThreadLocalRandom.current().nextInt(50), text),
-                        number % 2 == 1 ? members.add(life) : members.remove(life),
+                        published % 2 == 1 ? members.add(processId) : members.remove(processId),
                         node.state().nodeState().put("number", text))
                 .join();
         node.state().flush().join();
         write("added " + text);
     }
 
-    /** Asks one member, and now and then all of them. */
-    private void ask() {
+    /** Sends a request to one member, and occasionally a query to all. */
+    private void sendRequests() {
         List<String> others = node.members().stream()
                 .filter(member -> member.isLive() && member.name().startsWith("m"))
                 .map(Member::name)
@@ -154,24 +154,24 @@ public final class SoakMember {
                 .toList();
         if (others.isEmpty()) return;
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
-        String question = life + " " + ++asked;
+        String payload = processId + " " + ++requests;
         try {
-            boolean isRight = node.rpc()
-                    .request(other, "echo", question)
+            boolean isCorrect = node.rpc()
+                    .request(other, "echo", payload)
                     .join()
                     .asString()
-                    .equals(question);
-            write(isRight ? "answer " + other : "wrong-answer " + other);
-        } catch (CompletionException failed) {
-            if (!(failed.getCause() instanceof RpcException why)) throw failed;
-            write("no-answer " + other + " " + why.reason());
+                    .equals(payload);
+            write(isCorrect ? "response " + other : "wrong-response " + other);
+        } catch (CompletionException e) {
+            if (!(e.getCause() instanceof RpcException error)) throw e;
+            write("no-response " + other + " " + error.reason());
         }
-        if (asked % 6 != 0) return;
+        if (requests % 6 != 0) return;
         var result = node.query("load").tag("role", "soak").send().join();
         write("query " + result.targets() + " " + result.responses().size());
     }
 
-    /** What this node costs, and what it knows. */
+    /** Records this node's resource use and the state of its replica. */
     private void report() {
         System.gc();
         Map<String, Long> cost = new TreeMap<>(node.metrics());
@@ -179,17 +179,17 @@ public final class SoakMember {
         cost.put(
                 "heap", ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         cost.put(
-                "processor",
+                "cpu",
                 ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis());
         write("cost " + cost);
-        Map<String, String> said = new TreeMap<>();
-        for (String key : node.state().lwwMap("said").keys())
-            said.put(key, node.state().lwwMap("said").getString(key).orElse(""));
+        Map<String, String> latest = new TreeMap<>();
+        for (String key : node.state().lwwMap("published").keys())
+            latest.put(key, node.state().lwwMap("published").getString(key).orElse(""));
         write("state digest=" + Long.toHexString(node.state().status().digest()) + " members=" + node.liveMembers()
-                + " said=" + node.state().counter("said").value() + " " + said);
+                + " counter=" + node.state().counter("published").value() + " " + latest);
     }
 
-    /** Each line is written at once, so that it survives a kill. */
+    /** Writes unbuffered, so that the line survives a kill. */
     private void write(String line) {
         try {
             Files.writeString(

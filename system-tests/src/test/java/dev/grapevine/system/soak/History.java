@@ -1,0 +1,241 @@
+package dev.grapevine.system.soak;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Checks the histories that the members recorded against the injected faults. All times are in seconds. */
+final class History {
+    /** How long after a fault everything must work again. */
+    static final int RECOVERY = 30;
+
+    /** What has not arrived after this time counts as lost. */
+    static final int LOSS_TIMEOUT = 60;
+
+    private static final Set<Fault.Kind> UNGRACEFUL = EnumSet.complementOf(EnumSet.of(Fault.Kind.GRACEFUL_RESTART));
+    private static final int JOB_PERIOD = 20;
+
+    /** One line of a member's history. */
+    private record Entry(Generation process, double time, String kind, String text) {}
+
+    /** One process of a member. */
+    private static final class Generation {
+        final String member;
+        final double start;
+        final Map<String, Integer> received = new HashMap<>();
+        double ready = Double.POSITIVE_INFINITY;
+        double end;
+
+        Generation(String member, double start) {
+            this.member = member;
+            this.start = start;
+        }
+    }
+
+    private final double origin = now();
+    private final List<Fault> faults = new ArrayList<>();
+    private List<Entry> entries = List.of();
+    private int violations;
+
+    /** Returns the clock that the members' histories use. */
+    static double now() {
+        return System.nanoTime() / 1e9;
+    }
+
+    void add(Fault fault) {
+        faults.add(fault);
+    }
+
+    void log(String message) {
+        System.out.printf("%6.0f s  %s%n", now() - origin, message);
+    }
+
+    void violation(String message) {
+        violations++;
+        log("VIOLATION: " + message);
+    }
+
+    private void violation(Entry entry) {
+        violation("%s at %.0f s: %s %s".formatted(entry.process.member, entry.time - origin, entry.kind, entry.text));
+    }
+
+    int violations() {
+        return violations;
+    }
+
+    /** Returns whether the cluster had recovered from all faults at this time. */
+    boolean isSteady(double time) {
+        return isFreeOf(EnumSet.allOf(Fault.Kind.class), time, RECOVERY);
+    }
+
+    private boolean isFreeOf(Set<Fault.Kind> kinds, double time, double recovery) {
+        return faults.stream().noneMatch(fault -> kinds.contains(fault.kind()) && fault.start() - 2 < time && time < fault.end() + recovery);
+    }
+
+    /** Returns the distinct replica states that the members recorded last. */
+    static Set<String> finalStates(SoakCluster cluster) throws IOException {
+        Map<String, String> states = new HashMap<>();
+        for (Entry entry : read(cluster)) if (entry.kind.equals("state")) states.put(entry.process.member, entry.text);
+        return new TreeSet<>(states.values());
+    }
+
+    private static List<Entry> read(SoakCluster cluster) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        for (String member : cluster.members()) {
+            Generation process = null;
+            for (String line : Files.readAllLines(cluster.historyFile(member))) {
+                String[] fields = (line + " ").split(" ", 3);
+                double time = Long.parseLong(fields[0]) / 1e9;
+                String text = fields[2].strip();
+                if (fields[1].equals("started")) process = new Generation(member, time);
+                if (fields[1].equals("ready")) process.ready = time;
+                if (fields[1].equals("received")) process.received.merge(text, 1, Integer::sum);
+                process.end = time;
+                entries.add(new Entry(process, time, fields[1], text));
+            }
+        }
+        return entries;
+    }
+
+    private List<Entry> entries(String kind) {
+        return entries.stream().filter(entry -> entry.kind.equals(kind)).toList();
+    }
+
+    /** Checks all invariants for a workload that ran from {@code start} to {@code stop}. */
+    void check(SoakCluster cluster, double start, double stop) throws IOException {
+        entries = read(cluster);
+        detectCpuStarvation();
+        checkErrors();
+        checkTopic();
+        checkJobs(start, stop);
+        checkState(cluster.members(), finalStates(cluster).iterator().next());
+        checkResourceUse(start, stop);
+    }
+
+    /** Members report every ten seconds, so a later report means that the host could not run them. */
+    private void detectCpuStarvation() {
+        Map<Generation, Double> lastReport = new HashMap<>();
+        for (Entry report : entries("cost")) {
+            Double previous = lastReport.put(report.process, report.time);
+            if (previous != null && report.time - previous > 12) add(new Fault(Fault.Kind.CPU_STARVATION, previous, report.time));
+        }
+    }
+
+    private void checkErrors() {
+        for (Entry entry : entries) {
+            boolean violated = switch (entry.kind) {
+                case "lost", "wrong-response" -> true;
+                case "no-response", "failed" -> isSteady(entry.time);
+                case "query" -> !entry.text.matches("(\\d+) \\1") && isSteady(entry.time); // targets and responses
+                case "failure" -> isFreeOf(UNGRACEFUL, entry.time, LOSS_TIMEOUT);
+                default -> false;
+            };
+            if (violated) violation(entry);
+        }
+        log(entries("response").size() + " RPC responses");
+    }
+
+    /** Every process gets each message once, even if it starts within the retention window of ten minutes. */
+    private void checkTopic() {
+        List<Generation> processes = entries("started").stream().map(Entry::process).toList();
+        int expected = 0;
+        for (Entry message : entries("publishing")) {
+            // A message may be lost if its publisher stops before any other member has it.
+            boolean escaped = processes.stream().anyMatch(other -> !other.equals(message.process) && other.received.containsKey(message.text));
+            if (!escaped && message.process.end < message.time + 10) continue;
+            for (Generation process : processes) {
+                if (process.end <= Math.max(message.time, process.ready) + LOSS_TIMEOUT || message.time <= process.start - 500) continue;
+                expected++;
+                if (!process.received.containsKey(message.text)) violation(process.member + " never received " + message.text);
+            }
+        }
+        for (Generation process : processes)
+            process.received.forEach((text, count) -> {
+                if (count > 1) violation(process.member + " received " + text + " " + count + " times");
+            });
+        log(expected + " deliveries checked");
+    }
+
+    /** Apart from ungraceful faults, each scheduled run of a job happens exactly once. */
+    private void checkJobs(double start, double stop) {
+        double wallOffset = System.currentTimeMillis() / 1e3 - now();
+        Map<String, List<Entry>> runs = entries("job").stream().collect(Collectors.groupingBy(Entry::text));
+        int expected = 0;
+        long first = (long) (start + wallOffset) / JOB_PERIOD * JOB_PERIOD + 2 * JOB_PERIOD;
+        for (long epochSecond = first; epochSecond < stop + wallOffset - JOB_PERIOD; epochSecond += JOB_PERIOD) {
+            double due = epochSecond - wallOffset;
+            if (!isFreeOf(UNGRACEFUL, due, RECOVERY) || !isFreeOf(UNGRACEFUL, due + JOB_PERIOD, RECOVERY)) continue;
+            for (int job = 0; job < SoakMember.JOBS; job++, expected++) {
+                String name = "job-" + job + " " + Instant.ofEpochSecond(epochSecond);
+                // A run that a fast clock made early is repeated on schedule, as the scheduler documents.
+                long count = runs.getOrDefault(name, List.of()).stream()
+                        .filter(run -> run.time >= due - 1 || isFreeOf(EnumSet.of(Fault.Kind.CLOCK_SKEW), run.time, 2))
+                        .count();
+                if (count != 1) violation(name + " ran " + count + " times");
+            }
+        }
+        if (expected == 0) violation("no steady period to check: the run was too short, or the host too busy");
+        log(expected + " job runs checked");
+    }
+
+    /** Every flushed write is in the converged state. */
+    private void checkState(List<String> members, String state) {
+        long counter = Long.parseLong(state.replaceFirst(".* counter=(\\d+) .*", "$1"));
+        int flushed = entries("added").size();
+        int attempted = entries("adding").size();
+        String summary = "counter is " + counter + " after " + flushed + " flushed and " + attempted + " attempted increments";
+        if (counter < flushed || counter > attempted) violation(summary);
+        else log(summary);
+
+        Map<String, Double> writeTimes = entries("adding").stream().collect(Collectors.toMap(Entry::text, Entry::time));
+        for (String member : members) {
+            Matcher value = Pattern.compile("\\b" + member + "=(\\S+ \\d+)").matcher(state);
+            double visible = value.find() ? writeTimes.get(value.group(1)) : Double.NEGATIVE_INFINITY;
+            entries("added").stream()
+                    .filter(write -> write.process.member.equals(member) && writeTimes.get(write.text) > visible)
+                    .max(Comparator.comparingDouble(Entry::time))
+                    .ifPresent(write -> violation("the flushed write " + write.text + " is missing from the final state"));
+        }
+    }
+
+    /** Prints the median heap size, and the median rates of the other metrics, for each quarter of the run. */
+    private void checkResourceUse(double start, double stop) {
+        Map<String, Map<Integer, List<Double>>> samples = new TreeMap<>();
+        Map<Generation, Entry> lastReport = new HashMap<>();
+        for (Entry report : entries("cost")) {
+            Entry previous = lastReport.put(report.process, report);
+            if (previous == null || report.time <= start || report.time >= stop) continue;
+            int quarter = (int) (4 * (report.time - start) / (stop - start));
+            Map<String, Double> before = metrics(previous);
+            metrics(report).forEach((name, value) -> samples.computeIfAbsent(name, key -> new TreeMap<>())
+                    .computeIfAbsent(quarter, key -> new ArrayList<>())
+                    .add(name.equals("heap") ? value : (value - before.getOrDefault(name, 0.0)) / (report.time - previous.time)));
+        }
+        samples.forEach((name, quarters) -> {
+            List<Long> medians = quarters.values().stream()
+                    .map(values -> Math.round(values.stream().sorted().toList().get(values.size() / 2)))
+                    .toList();
+            log(name + " by quarter: " + medians);
+            // Retained messages fill the heap for the first ten minutes, so shorter quarters say nothing about leaks.
+            if (Set.of("heap", "udp_bytes_out").contains(name) && stop - start > 2400 && medians.get(3) > 1.3 * medians.get(1))
+                violation(name + " grew");
+        });
+    }
+
+    private static Map<String, Double> metrics(Entry report) {
+        return Pattern.compile("(\\w+)=(\\d+)").matcher(report.text).results()
+                .collect(Collectors.toMap(match -> match.group(1), match -> Double.valueOf(match.group(2))));
+    }
+}
