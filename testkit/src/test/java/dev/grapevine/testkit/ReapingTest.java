@@ -1,11 +1,11 @@
 package dev.grapevine.testkit;
 
-import dev.grapevine.membership.Status;
-import dev.grapevine.membership.Member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,9 @@ class ReapingTest {
             assertThat(node.member("node-2").map(Member::status)).contains(Status.LEFT);
             assertThat(node.state().nodeState().of("node-2")).isEmpty();
         }
-        
-cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED)); assertThat(cluster.node(1).member("node-2")).isEmpty(); assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
+
+        cluster.eventually("the entry is dropped", Duration.ofDays(2), () -> changes.contains(Kind.REAPED));
+        assertThat(cluster.node(1).member("node-2")).isEmpty();
+        assertThat(changes).endsWith(Kind.FAILED, Kind.LEFT, Kind.REAPED);
     }
 }

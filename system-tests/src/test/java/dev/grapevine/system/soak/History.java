@@ -81,7 +81,9 @@ final class History {
     }
 
     private boolean isFreeOf(Set<Fault.Kind> kinds, double time, double recovery) {
-        return faults.stream().noneMatch(fault -> kinds.contains(fault.kind()) && fault.start() - 2 < time && time < fault.end() + recovery);
+        return faults.stream()
+                .noneMatch(fault ->
+                        kinds.contains(fault.kind()) && fault.start() - 2 < time && time < fault.end() + recovery);
     }
 
     /** Returns the distinct replica states that the members recorded last. */
@@ -129,7 +131,8 @@ final class History {
         Map<Generation, Double> lastReport = new HashMap<>();
         for (Entry report : entries("cost")) {
             Double previous = lastReport.put(report.process, report.time);
-            if (previous != null && report.time - previous > 12) add(new Fault(Fault.Kind.CPU_STARVATION, previous, report.time));
+            if (previous != null && report.time - previous > 12)
+                add(new Fault(Fault.Kind.CPU_STARVATION, previous, report.time));
         }
     }
 
@@ -149,16 +152,20 @@ final class History {
 
     /** Every process gets each message once, even if it starts within the retention window of ten minutes. */
     private void checkTopic() {
-        List<Generation> processes = entries("started").stream().map(Entry::process).toList();
+        List<Generation> processes =
+                entries("started").stream().map(Entry::process).toList();
         int expected = 0;
         for (Entry message : entries("publishing")) {
             // A message may be lost if its publisher stops before any other member has it.
-            boolean escaped = processes.stream().anyMatch(other -> !other.equals(message.process) && other.received.containsKey(message.text));
+            boolean escaped = processes.stream()
+                    .anyMatch(other -> !other.equals(message.process) && other.received.containsKey(message.text));
             if (!escaped && message.process.end < message.time + 10) continue;
             for (Generation process : processes) {
-                if (process.end <= Math.max(message.time, process.ready) + LOSS_TIMEOUT || message.time <= process.start - 500) continue;
+                if (process.end <= Math.max(message.time, process.ready) + LOSS_TIMEOUT
+                        || message.time <= process.start - 500) continue;
                 expected++;
-                if (!process.received.containsKey(message.text)) violation(process.member + " never received " + message.text);
+                if (!process.received.containsKey(message.text))
+                    violation(process.member + " never received " + message.text);
             }
         }
         for (Generation process : processes)
@@ -195,7 +202,8 @@ final class History {
         long counter = Long.parseLong(state.replaceFirst(".* counter=(\\d+) .*", "$1"));
         int flushed = entries("added").size();
         int attempted = entries("adding").size();
-        String summary = "counter is " + counter + " after " + flushed + " flushed and " + attempted + " attempted increments";
+        String summary =
+                "counter is " + counter + " after " + flushed + " flushed and " + attempted + " attempted increments";
         if (counter < flushed || counter > attempted) violation(summary);
         else log(summary);
 
@@ -206,7 +214,8 @@ final class History {
             entries("added").stream()
                     .filter(write -> write.process.member.equals(member) && writeTimes.get(write.text) > visible)
                     .max(Comparator.comparingDouble(Entry::time))
-                    .ifPresent(write -> violation("the flushed write " + write.text + " is missing from the final state"));
+                    .ifPresent(
+                            write -> violation("the flushed write " + write.text + " is missing from the final state"));
         }
     }
 
@@ -219,9 +228,14 @@ final class History {
             if (previous == null || report.time <= start || report.time >= stop) continue;
             int quarter = (int) (4 * (report.time - start) / (stop - start));
             Map<String, Double> before = metrics(previous);
-            metrics(report).forEach((name, value) -> samples.computeIfAbsent(name, key -> new TreeMap<>())
-                    .computeIfAbsent(quarter, key -> new ArrayList<>())
-                    .add(name.equals("heap") ? value : (value - before.getOrDefault(name, 0.0)) / (report.time - previous.time)));
+            metrics(report)
+                    .forEach((name, value) -> samples.computeIfAbsent(name, key -> new TreeMap<>())
+                            .computeIfAbsent(quarter, key -> new ArrayList<>())
+                            .add(
+                                    name.equals("heap")
+                                            ? value
+                                            : (value - before.getOrDefault(name, 0.0))
+                                                    / (report.time - previous.time)));
         }
         samples.forEach((name, quarters) -> {
             List<Long> medians = quarters.values().stream()
@@ -229,13 +243,16 @@ final class History {
                     .toList();
             log(name + " by quarter: " + medians);
             // Retained messages fill the heap for the first ten minutes, so shorter quarters say nothing about leaks.
-            if (Set.of("heap", "udp_bytes_out").contains(name) && stop - start > 2400 && medians.get(3) > 1.3 * medians.get(1))
-                violation(name + " grew");
+            if (Set.of("heap", "udp_bytes_out").contains(name)
+                    && stop - start > 2400
+                    && medians.get(3) > 1.3 * medians.get(1)) violation(name + " grew");
         });
     }
 
     private static Map<String, Double> metrics(Entry report) {
-        return Pattern.compile("(\\w+)=(\\d+)").matcher(report.text).results()
+        return Pattern.compile("(\\w+)=(\\d+)")
+                .matcher(report.text)
+                .results()
                 .collect(Collectors.toMap(match -> match.group(1), match -> Double.valueOf(match.group(2))));
     }
 }

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /** The processes of the soak test. Each has its own address on the loopback interface of the test's network namespace. */
 final class SoakCluster implements AutoCloseable {
-    static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
     static final int AGENTS = 3;
     private static final String KEY = Base64.getEncoder().encodeToString(new byte[32]);
 
@@ -32,10 +33,14 @@ final class SoakCluster implements AutoCloseable {
         for (int i = 1; i <= AGENTS; i++) addresses.put("agent" + i, "10.7.1." + i);
         for (String name : names()) checkouts.put(name, checkout);
         try (Stream<Path> libraries = Files.list(Path.of("/usr/lib"))) {
-            libfaketime = libraries.map(path -> path.resolve("faketime/libfaketime.so.1")).filter(Files::exists).findAny();
+            libfaketime = libraries
+                    .map(path -> path.resolve("faketime/libfaketime.so.1"))
+                    .filter(Files::exists)
+                    .findAny();
         }
         // Moves the local routing table behind the rules that partition() adds.
-        List<String> setup = new ArrayList<>(List.of("link set lo up", "rule add pref 32000 lookup local", "rule del pref 0"));
+        List<String> setup =
+                new ArrayList<>(List.of("link set lo up", "rule add pref 32000 lookup local", "rule del pref 0"));
         for (String address : addresses.values()) setup.add("addr add " + address + "/32 dev lo");
         ip(setup);
     }
@@ -77,7 +82,8 @@ final class SoakCluster implements AutoCloseable {
     void start(List<String> names) throws IOException {
         for (String name : names) {
             ProcessBuilder builder = new ProcessBuilder(command(name))
-                    .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve(name + ".log").toFile()));
+                    .redirectError(ProcessBuilder.Redirect.appendTo(
+                            directory.resolve(name + ".log").toFile()));
             Map<String, String> environment = builder.environment();
             environment.put("JAVA_HOME", System.getProperty("java.home"));
             environment.put("GRAPEVINE_KEY", KEY);
@@ -102,18 +108,39 @@ final class SoakCluster implements AutoCloseable {
         String seeds = "10.7.0.1:7946,10.7.0.2:7946,10.7.0.3:7946";
         if (agents().contains(name))
             return List.of(
-                    distribution.resolve("bin/grapevine").toString(), "agent", "--name=" + name, "--bind=" + bind, "--join=" + seeds,
-                    "--http=127.0.0.1:" + httpPort(name), "--dns=127.0.0.1:" + dnsPort(name));
+                    distribution.resolve("bin/grapevine").toString(),
+                    "agent",
+                    "--name=" + name,
+                    "--bind=" + bind,
+                    "--join=" + seeds,
+                    "--http=127.0.0.1:" + httpPort(name),
+                    "--dns=127.0.0.1:" + dnsPort(name));
         String classPath = checkout.resolve("system-tests/target/test-classes") + ":"
                 + checkout.resolve("examples/target/classes") + ":" + distribution.resolve("lib/*");
         return List.of(
-                JAVA, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx48m", "-cp", classPath, SoakMember.class.getName(),
-                name, bind, seeds, directory.resolve(name + ".data").toString(), historyFile(name).toString(), String.valueOf(addresses.size()));
+                JAVA,
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx48m",
+                "-cp",
+                classPath,
+                SoakMember.class.getName(),
+                name,
+                bind,
+                seeds,
+                directory.resolve(name + ".data").toString(),
+                historyFile(name).toString(),
+                String.valueOf(addresses.size()));
     }
 
     /** Sends a signal, such as {@code STOP}, to a process. */
     void signal(String name, String signal) throws IOException, InterruptedException {
-        new ProcessBuilder("sh", "-c", "kill -" + signal + " " + processes.get(name).pid()).start().waitFor();
+        new ProcessBuilder(
+                        "sh",
+                        "-c",
+                        "kill -" + signal + " " + processes.get(name).pid())
+                .start()
+                .waitFor();
     }
 
     /** Sends a signal and blocks until the process has exited. */
@@ -154,7 +181,9 @@ final class SoakCluster implements AutoCloseable {
     }
 
     private static void ip(List<String> commands) throws IOException, InterruptedException {
-        Process ip = new ProcessBuilder("ip", "-batch", "-").redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Process ip = new ProcessBuilder("ip", "-batch", "-")
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         try (var input = ip.outputWriter()) {
             input.write(String.join("\n", commands) + "\n");
         }

@@ -33,12 +33,15 @@ class SoakIT {
         List<String> command = new ArrayList<>(List.of("unshare", "-rn", SoakCluster.JAVA));
         for (String name : System.getProperties().stringPropertyNames())
             if (name.startsWith("grapevine.")) command.add("-D" + name + "=" + System.getProperty(name));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), SoakRun.class.getName(), directory.toString()));
+        command.addAll(
+                List.of("-cp", System.getProperty("java.class.path"), SoakRun.class.getName(), directory.toString()));
         Process run = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
             run.inputReader().lines().forEach(System.out::println);
 
-            assertThat(run.waitFor()).as("exit code; logs and histories are in " + directory).isZero();
+            assertThat(run.waitFor())
+                    .as("exit code; logs and histories are in " + directory)
+                    .isZero();
         } finally {
             run.descendants().forEach(ProcessHandle::destroyForcibly);
             run.destroyForcibly();

@@ -156,11 +156,8 @@ public final class SoakMember {
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
         String payload = processId + " " + ++requests;
         try {
-            boolean isCorrect = node.rpc()
-                    .request(other, "echo", payload)
-                    .join()
-                    .asString()
-                    .equals(payload);
+            boolean isCorrect =
+                    node.rpc().request(other, "echo", payload).join().asString().equals(payload);
             write(isCorrect ? "response " + other : "wrong-response " + other);
         } catch (CompletionException e) {
             if (!(e.getCause() instanceof RpcException error)) throw e;

@@ -75,7 +75,8 @@ public final class SoakRun {
                 int byHttp = instancesByHttp(cluster.httpPort(agent));
                 int byDns = instancesByDns(cluster.dnsPort(agent));
                 if (byHttp != expected || byDns != expected)
-                    history.violation("%s serves %d instances by HTTP and %d by DNS instead of %d".formatted(agent, byHttp, byDns, expected));
+                    history.violation("%s serves %d instances by HTTP and %d by DNS instead of %d"
+                            .formatted(agent, byHttp, byDns, expected));
             } catch (IOException e) {
                 history.violation(agent + ": " + e);
             }
@@ -83,7 +84,8 @@ public final class SoakRun {
     }
 
     private static int instancesByHttp(int port) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v1/health/service/soak?passing"))
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + port + "/v1/health/service/soak?passing"))
                 .timeout(Duration.ofSeconds(10))
                 .build();
         try (HttpClient client = HttpClient.newHttpClient()) {
@@ -95,6 +97,9 @@ public final class SoakRun {
 
     private static int instancesByDns(int port) throws IOException {
         Record question = Record.newRecord(Name.fromString("soak.service.grapevine."), Type.A, DClass.IN);
-        return new SimpleResolver(new InetSocketAddress("127.0.0.1", port)).send(Message.newQuery(question)).getSection(Section.ANSWER).size();
+        return new SimpleResolver(new InetSocketAddress("127.0.0.1", port))
+                .send(Message.newQuery(question))
+                .getSection(Section.ANSWER)
+                .size();
     }
 }

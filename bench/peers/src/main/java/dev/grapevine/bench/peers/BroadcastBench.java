@@ -132,7 +132,8 @@ public final class BroadcastBench {
             case "JGroups-TCP" -> new JGroupsBroadcast(arrivals, "tcp.xml");
             case "scalecube" -> new ScalecubeBroadcast(arrivals);
             case "Pekko" -> new PekkoBroadcast(arrivals);
-            default -> throw new IllegalArgumentException("unknown library " + library + "; expected one of " + LIBRARIES);
+            default ->
+                throw new IllegalArgumentException("unknown library " + library + "; expected one of " + LIBRARIES);
         };
     }
 

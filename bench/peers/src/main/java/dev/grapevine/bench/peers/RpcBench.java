@@ -102,7 +102,8 @@ public final class RpcBench {
     }
 
     /** Returns the latency of each request in nanoseconds. */
-    private static long[] sendRequests(RpcCluster caller, int from, int members, byte[] payload, long endNanos) throws Exception {
+    private static long[] sendRequests(RpcCluster caller, int from, int members, byte[] payload, long endNanos)
+            throws Exception {
         long[] latencies = new long[1024];
         int count = 0;
         for (long now = System.nanoTime(); now < endNanos; count++) {
