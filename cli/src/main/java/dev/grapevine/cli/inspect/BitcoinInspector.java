@@ -148,7 +148,11 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
                 case BitcoinEvent.Misbehaved(Address peer, String evidence, int points, int total) -> {
                     if (misbehavior.size() == MAX_EVENTS) misbehavior.remove();
                     misbehavior.add(new ClusterEvent(
-                            ClusterEvent.now(), "misbehaved", peer.toString(), "protocol violation", List.of(evidence)));
+                            ClusterEvent.now(),
+                            "misbehaved",
+                            peer.toString(),
+                            "protocol violation",
+                            List.of(evidence)));
                 }
                 default -> {} // covered by the status reports
             }
@@ -209,7 +213,8 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
         synchronized (nodes) {
             Node seedNode = node(seed);
             if (!seedNode.status.equals("alive"))
-                throw new IOException(seed + " does not respond" + (seedNode.reason.isEmpty() ? "" : ": " + seedNode.reason));
+                throw new IOException(
+                        seed + " does not respond" + (seedNode.reason.isEmpty() ? "" : ": " + seedNode.reason));
             for (BitcoinPeer entry : peers) {
                 Node node = nodes.get(entry.address());
                 if (node != null) node.describe(entry);
@@ -260,11 +265,14 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
     private List<String> warnings(List<BitcoinPeer> peers, List<Propagation> recent) {
         List<String> warnings = new ArrayList<>();
         if (crawl && !unvisited.isEmpty()) warnings.add(unvisited.size() + " nodes are still to be visited.");
-        if (nonIpAddresses > 0) warnings.add(nonIpAddresses + " advertised addresses are on Tor, I2P or other networks.");
+        if (nonIpAddresses > 0)
+            warnings.add(nonIpAddresses + " advertised addresses are on Tor, I2P or other networks.");
         if (crawl || peers.size() < 2) return warnings;
         for (boolean blocks : new boolean[] {false, true}) {
             List<Long> delays = new ArrayList<>();
-            for (Propagation item : recent) if (item.isBlock() == blocks) for (Propagation.Observation announcement : item.announcements())
+            for (Propagation item : recent)
+                if (item.isBlock() == blocks)
+                    for (Propagation.Observation announcement : item.announcements())
                         delays.add(announcement.afterNanos() / 1_000_000);
             if (delays.size() < 2) continue;
             delays.sort(null);
@@ -272,7 +280,8 @@ final class BitcoinInspector implements InspectOptions.SnapshotSource, AutoClose
                     + delays.get(delays.size() / 2) + " ms of the first, nine in ten within "
                     + delays.get(delays.size() * 9 / 10) + " ms.");
         }
-        long maxAnnounced = peers.stream().mapToLong(BitcoinPeer::announced).max().orElse(0);
+        long maxAnnounced =
+                peers.stream().mapToLong(BitcoinPeer::announced).max().orElse(0);
         for (BitcoinPeer peer : peers) {
             if (maxAnnounced >= 10 && peer.announced() == 0) warnings.add(peer.address() + " announces nothing.");
             if (peer.announced() >= 10 && peer.first() * 2 > peer.announced())

@@ -65,8 +65,9 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
                     ConnectFailure failure = view.failure();
                     if (failure != null) throw new IOException(diagnosis(failure));
                 }
-            if (cluster.complete() || firstSnapshotMillis != Long.MAX_VALUE || System.nanoTime() - start > TIMEOUT_NANOS)
-                break;
+            if (cluster.complete()
+                    || firstSnapshotMillis != Long.MAX_VALUE
+                    || System.nanoTime() - start > TIMEOUT_NANOS) break;
             Thread.sleep(20);
             cluster = observer.snapshot();
         }
@@ -82,7 +83,8 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
         String message = contact + ": " + failure.message();
         return switch (failure) {
             case NO_ECHO ->
-                message + ". The observer's address is " + observer.address() + "; change it with --bind or --advertise";
+                message + ". The observer's address is " + observer.address()
+                        + "; change it with --bind or --advertise";
             case HANDSHAKE_FAILED, TLS_REQUIRED -> message + ". See --tls";
             case CLUSTER_MISMATCH -> message + ". See --cluster and --partitioner";
             default -> message;
@@ -129,7 +131,12 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
                 kind = "restarted";
                 message = "it restarted";
             }
-            case CassandraEvent.Changed(Address endpoint, String name, String before, String after, Evidence ignored) -> {
+            case CassandraEvent.Changed(
+                    Address endpoint,
+                    String name,
+                    String before,
+                    String after,
+                    Evidence ignored) -> {
                 kind = "updated";
                 message = name + (before.isEmpty() ? " is " : " was " + before + ", now ") + after;
             }
@@ -154,7 +161,8 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
     static InspectionSnapshot toSnapshot(String source, ClusterSnapshot cluster, List<ClusterEvent> events) {
         List<MemberInfo> members = new ArrayList<>();
         for (Endpoint entry : cluster.endpoints())
-            members.add(new MemberInfo(entry.address().toString(), entry.address().toString(), status(entry), tags(entry)));
+            members.add(
+                    new MemberInfo(entry.address().toString(), entry.address().toString(), status(entry), tags(entry)));
         List<MemberView> views = new ArrayList<>();
         for (ClusterSnapshot.View entry : cluster.views()) {
             ConnectFailure failure = entry.failure();
@@ -196,7 +204,8 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
             String name = endpoint.address().toString();
             if (view.missing().contains(endpoint.address())) suspicions.put(name, "unknown");
             else if (endpoint.hasLeft()) suspicions.put(name, "left");
-            else if (reported.equals("shutdown") || view.down().contains(endpoint.address())) suspicions.put(name, "failed");
+            else if (reported.equals("shutdown") || view.down().contains(endpoint.address()))
+                suspicions.put(name, "failed");
         }
         return suspicions;
     }
@@ -234,7 +243,9 @@ final class CassandraInspector implements InspectOptions.SnapshotSource, AutoClo
             List<String> warnings, List<Endpoint> nodes, Function<Endpoint, String> value, String message) {
         Map<String, List<Address>> nodesByValue = new TreeMap<>();
         for (Endpoint endpoint : nodes)
-            nodesByValue.computeIfAbsent(value.apply(endpoint), key -> new ArrayList<>()).add(endpoint.address());
+            nodesByValue
+                    .computeIfAbsent(value.apply(endpoint), key -> new ArrayList<>())
+                    .add(endpoint.address());
         if (nodesByValue.size() < 2) return;
         List<String> parts = new ArrayList<>();
         nodesByValue.forEach((shared, addresses) -> parts.add(shared + " on " + names(addresses)));

@@ -21,8 +21,7 @@ import picocli.CommandLine.Parameters;
 /** {@code grapevine inspect serf}. */
 @Command(
         name = "serf",
-        description =
-                "Inspect a running Serf cluster without joining it: its members and their membership views.",
+        description = "Inspect a running Serf cluster without joining it: its members and their membership views.",
         mixinStandardHelpOptions = true,
         footer = {
             "  # Every two seconds until Ctrl-C",
@@ -55,8 +54,8 @@ public final class InspectSerfCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        SerfInspector inspector = output.validated(
-                () -> new SerfInspector(new WireSettings(Bytes.utf8(label), false, 1), keys(), options.hasDashboard(output)));
+        SerfInspector inspector = output.validated(() ->
+                new SerfInspector(new WireSettings(Bytes.utf8(label), false, 1), keys(), options.hasDashboard(output)));
         InetSocketAddress address = options.contactAddress(output, node, PORT);
         return options.run(output, new SnapshotDiff(() -> inspector.snapshot(address)));
     }

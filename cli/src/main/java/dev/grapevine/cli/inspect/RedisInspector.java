@@ -204,7 +204,9 @@ final class RedisInspector {
     }
 
     private static String owned(NodeLine line) {
-        return line.slots().stream().filter(range -> !NodeLine.isMigration(range)).collect(Collectors.joining(","));
+        return line.slots().stream()
+                .filter(range -> !NodeLine.isMigration(range))
+                .collect(Collectors.joining(","));
     }
 
     private static Map<String, String> listed(List<NodeLine> lines, Map<String, String> names) {
@@ -219,7 +221,8 @@ final class RedisInspector {
     }
 
     /** Returns warnings about uncovered or migrating slots, diverging slot maps and epoch collisions. */
-    private static List<String> warnings(List<NodeLine> lines, Map<String, List<NodeLine>> responses, Map<String, String> names) {
+    private static List<String> warnings(
+            List<NodeLine> lines, Map<String, List<NodeLine>> responses, Map<String, String> names) {
         List<String> warnings = new ArrayList<>();
         String[] owners = owners(lines);
         long missing = Arrays.stream(owners).filter(String::isEmpty).count();
@@ -255,15 +258,16 @@ final class RedisInspector {
                     others.add(reported[slot].isEmpty() ? "none" : names.getOrDefault(reported[slot], reported[slot]));
                 }
             if (differing > 0)
-                warnings.add(
-                        entry.getKey() + " sees " + differing + " slots with different owners: " + String.join(", ", others));
+                warnings.add(entry.getKey() + " sees " + differing + " slots with different owners: "
+                        + String.join(", ", others));
         }
         Map<Long, List<String>> epochs = new TreeMap<>();
         for (NodeLine entry : lines)
             if (!entry.flags().contains("slave") && !entry.slots().isEmpty())
                 epochs.computeIfAbsent(entry.epoch(), key -> new ArrayList<>()).add(names.get(entry.id()));
         epochs.forEach((epoch, masters) -> {
-            if (masters.size() > 1) warnings.add(String.join(" and ", masters) + " have the same epoch, " + epoch + ".");
+            if (masters.size() > 1)
+                warnings.add(String.join(" and ", masters) + " have the same epoch, " + epoch + ".");
         });
         return warnings;
     }

@@ -78,7 +78,9 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
                         + "); not joining. Grant this user CLUSTER FORGET");
         }
         // IPv6 nodes cannot reach an IPv4-only socket.
-        Address bind = bindAddress.isWildcard() && contact.getHost().startsWith("[") ? new Address(0, 0, bindAddress.port(), true) : bindAddress;
+        Address bind = bindAddress.isWildcard() && contact.getHost().startsWith("[")
+                ? new Address(0, 0, bindAddress.port(), true)
+                : bindAddress;
         RedisNodeBuilder builder = RedisNode.builder()
                 .bind(bind)
                 .nodeTimeout(inspector.nodeTimeout(contact))
@@ -155,7 +157,8 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
         List<MemberView> views = new ArrayList<>();
         suspicions.forEach((name, reports) -> views.add(MemberView.of(name, reports)));
         synchronized (events) {
-            return new InspectionSnapshot("Redis", contact.toString(), infos, views, node.warnings(), List.copyOf(events));
+            return new InspectionSnapshot(
+                    "Redis", contact.toString(), infos, views, node.warnings(), List.copyOf(events));
         }
     }
 
@@ -216,8 +219,7 @@ final class RedisObserver implements InspectOptions.SnapshotSource, AutoCloseabl
     }
 
     private void warnNotForgotten(String name, String reason) {
-        onWarning.accept(
-                name + " may still list the observer (" + reason + "): send it CLUSTER FORGET " + node.id());
+        onWarning.accept(name + " may still list the observer (" + reason + "): send it CLUSTER FORGET " + node.id());
     }
 
     @Override

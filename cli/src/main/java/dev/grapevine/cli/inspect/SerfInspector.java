@@ -168,15 +168,18 @@ final class SerfInspector {
             byte[] buffer = new byte[1 << 16];
             long start = System.nanoTime();
             while (true) {
-                if (System.nanoTime() - start > MAX_RESPONSE_NANOS) throw new IOException(member + " did not finish its response in time");
+                if (System.nanoTime() - start > MAX_RESPONSE_NANOS)
+                    throw new IOException(member + " did not finish its response in time");
                 int count = socket.getInputStream().read(buffer);
                 if (count < 0)
-                    throw new IOException(member + " closed the connection: it is not a Serf agent, or its key or label differs");
+                    throw new IOException(
+                            member + " closed the connection: it is not a Serf agent, or its key or label differs");
                 switch (decoder.feed(ByteBuffer.wrap(buffer, 0, count))) {
                     case Outcome.Complete(PushPull state) -> {
                         return state;
                     }
-                    case Outcome.Complete(var other) -> throw new IOException(member + " sent an unexpected response: " + other);
+                    case Outcome.Complete(var other) ->
+                        throw new IOException(member + " sent an unexpected response: " + other);
                     case Outcome.Invalid(String reason, String reply) ->
                         throw new IOException(
                                 member + " sent an unreadable response (" + reason + "): see --key-file and --label");

@@ -54,8 +54,8 @@ class ClusterTest {
         long elapsed = cluster.runUntil(
                 10 * SECOND,
                 () -> cluster.members.stream()
-                        .noneMatch(
-                                m -> m.eventsOf(SerfEvent.UserEventReceived.class).isEmpty()));
+                        .noneMatch(m ->
+                                m.eventsOf(SerfEvent.UserEventReceived.class).isEmpty()));
         assertThat(elapsed).isBetween(0L, SECOND / 5);
         cluster.run(35 * SECOND); // long enough for push/pulls, which resend events
         int byPushPull = 0;
@@ -65,7 +65,8 @@ class ClusterTest {
             SerfEvent.UserEventReceived event = received.getFirst();
             // A push/pull does not carry the coalesce flag, and may happen to overtake gossip.
             if (!event.coalesce()) byPushPull++;
-            assertThat(event).isEqualTo(new SerfEvent.UserEventReceived(1, "deploy", Bytes.utf8("v1"), event.coalesce()));
+            assertThat(event)
+                    .isEqualTo(new SerfEvent.UserEventReceived(1, "deploy", Bytes.utf8("v1"), event.coalesce()));
         }
         assertThat(byPushPull).isLessThan(5);
     }

@@ -154,7 +154,8 @@ class LargeClusterTest {
                 () -> {
                     Set<String> receivers = checker.receivers.getOrDefault(event, Set.of());
                     return receivers.size() >= expected.size()
-                            && receivers.containsAll(expected); // the size check keeps this cheap; it runs after every event
+                            && receivers.containsAll(
+                                    expected); // the size check keeps this cheap; it runs after every event
                 },
                 limit);
         Set<String> missed = new TreeSet<>(expected);
@@ -184,7 +185,8 @@ class LargeClusterTest {
         Reply quiet = sim.command(all.getFirst(), new SerfCommand.Stats());
         sim.runFor(Duration.ofMillis(1));
         SerfStats idleStats = (SerfStats) quiet.result();
-        assertThat(idleStats.intentQueue() + idleStats.eventQueue() + idleStats.queryQueue()).isZero();
+        assertThat(idleStats.intentQueue() + idleStats.eventQueue() + idleStats.queryQueue())
+                .isZero();
         assertThat(idleStats.metrics().get("member_queue")).isZero();
         assertThat(checker.violations).isEmpty();
     }

@@ -291,8 +291,10 @@ class MessageHandlingTest {
         vec[3] = 0.002;
         assertThat(acks.shouldSend(PEER, new Coordinate(vec, error, 0, 0.001))).isTrue();
         vec[3] += millis / 1000;
-        assertThat(acks.shouldSend(PEER, new Coordinate(vec, newError, 0, 0.001))).isEqualTo(due);
-        assertThat(acks.shouldSend(PEER, new Coordinate(vec, newError, 0, 0.001))).isFalse();
+        assertThat(acks.shouldSend(PEER, new Coordinate(vec, newError, 0, 0.001)))
+                .isEqualTo(due);
+        assertThat(acks.shouldSend(PEER, new Coordinate(vec, newError, 0, 0.001)))
+                .isFalse();
     }
 
     @Test
@@ -540,7 +542,8 @@ class MessageHandlingTest {
         machine.handle(new Input.CommandReceived(++commands, command), now, effects);
         List<Message> sent = new ArrayList<>();
         for (Effect effect : effects.list())
-            if (effect instanceof Effect.SendDatagram(Address to, var packet)) encryptedCodec.decode(packet.duplicate(), sent);
+            if (effect instanceof Effect.SendDatagram(Address to, var packet))
+                encryptedCodec.decode(packet.duplicate(), sent);
         Message.User user = (Message.User) sent.get(0);
         SerfMessage.QueryResponse response = (SerfMessage.QueryResponse) SerfMessage.decode(user.payload());
         SerfMessage.KeyResponse keys =

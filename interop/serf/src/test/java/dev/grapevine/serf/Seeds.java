@@ -15,6 +15,7 @@ public final class Seeds {
         Long seed = Long.getLong("grapevine.seed");
         if (seed != null) return LongStream.of(seed);
         int random = Boolean.getBoolean("grapevine.nightly") ? nightly : 0;
-        return LongStream.concat(LongStream.rangeClosed(1, fixed), new SplittableRandom().longs(random, 0, Long.MAX_VALUE));
+        return LongStream.concat(
+                LongStream.rangeClosed(1, fixed), new SplittableRandom().longs(random, 0, Long.MAX_VALUE));
     }
 }

@@ -121,16 +121,18 @@ class UntrustedInputTest {
         SerfMachine machine = new SerfMachine(TestCluster.settings("n1", TestCluster.address(1)), generator(3));
         Effects effects = new Effects();
         machine.handle(
-                new Input.CommandReceived(1, new SerfCommand.SendUserEvent("news", Bytes.of(payload), false)), 0, effects);
+                new Input.CommandReceived(1, new SerfCommand.SendUserEvent("news", Bytes.of(payload), false)),
+                0,
+                effects);
         effects.clear();
         Bytes ping = Outbox.encode(new Message.Ping(7, "n1", null, 0, ""));
         machine.handle(new Input.Datagram(ATTACKER, ByteBuffer.wrap(ping.array())), 1, effects);
         assertThat(effects.list())
                 .filteredOn(Effect.SendDatagram.class::isInstance)
                 .singleElement()
-                .satisfies(
-                        effect -> assertThat(((Effect.SendDatagram) effect).packet().remaining())
-                                .isLessThan(300));
+                .satisfies(effect -> assertThat(
+                                ((Effect.SendDatagram) effect).packet().remaining())
+                        .isLessThan(300));
     }
 
     @Test

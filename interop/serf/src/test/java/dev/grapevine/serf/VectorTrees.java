@@ -95,7 +95,9 @@ final class VectorTrees {
         for (PushPull.NodeState node : pushPull.nodes()) {
             ObjectNode entry = nodes.addObject();
             entry.set("Addr", bytes(node.addr()));
-            entry.put("Incarnation", node.incarnation()).put("Name", node.name()).put("Port", node.port());
+            entry.put("Incarnation", node.incarnation())
+                    .put("Name", node.name())
+                    .put("Port", node.port());
             entry.put("State", node.state()).set("Vsn", bytes(node.vsn()));
             entry.set("Meta", meta(node.meta()));
         }

@@ -113,7 +113,8 @@ class VectorsTest {
         List<JsonNode> parts = compound ? expected.get("parts").valueStream().toList() : List.of(expected);
         assertThat(messages).hasSameSizeAs(parts);
         for (int i = 0; i < parts.size(); i++)
-            assertThat(VectorTrees.normalize(VectorTrees.of(messages.get(i)))).isEqualTo(VectorTrees.normalize(parts.get(i)));
+            assertThat(VectorTrees.normalize(VectorTrees.of(messages.get(i))))
+                    .isEqualTo(VectorTrees.normalize(parts.get(i)));
 
         Encoding encoding = name.contains("newcodec") ? Encoding.GOSSIP_SIGNED : Encoding.GOSSIP;
         List<Bytes> written = new ArrayList<>();
@@ -186,7 +187,8 @@ class VectorsTest {
                 ? HexFormat.of().parseHex(vector.get("input_hex").asString())
                 : new byte[0];
         assertThat(new Lzw().compress(plain, 0, plain.length)).isEqualTo(compressed);
-        assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length)).isEqualTo(plain);
+        assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length))
+                .isEqualTo(plain);
     }
 
     @Test
@@ -205,7 +207,8 @@ class VectorsTest {
             assertThat(HexFormat.of()
                             .formatHex(MessageDigest.getInstance("SHA-256").digest(compressed)))
                     .isEqualTo(testCase.get("output_sha256").asString());
-            assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length)).isEqualTo(plain);
+            assertThat(Lzw.decompress(compressed, 0, compressed.length, plain.length))
+                    .isEqualTo(plain);
         }
     }
 

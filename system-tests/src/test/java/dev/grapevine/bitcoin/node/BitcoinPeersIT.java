@@ -1,9 +1,7 @@
 package dev.grapevine.bitcoin.node;
 
-import dev.grapevine.system.Prerequisites;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinStatus;
@@ -11,9 +9,7 @@ import dev.grapevine.bitcoin.Propagation;
 import dev.grapevine.bitcoin.wire.Hash;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
-import java.io.File;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.grapevine.system.Prerequisites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,10 +33,10 @@ class BitcoinPeersIT {
         if (Prerequisites.isInstalled("go")) peers.add(RealPeer::installBtcd);
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (Runnable installer : peers)
-            all.add(CompletableFuture.runAsync(installer, task -> Thread.ofVirtual().start(task)));
+            all.add(CompletableFuture.runAsync(
+                    installer, task -> Thread.ofVirtual().start(task)));
         CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)).join();
     }
-
 
     private BitcoinNode node(RealPeer... peers) throws Exception {
         BitcoinNode node = BitcoinNode.start(
@@ -91,7 +87,9 @@ class BitcoinPeersIT {
             await("its block in bitcoinj", () -> bitcoinj.execute("pending").equals("0"));
 
             Propagation propagation = node.trace(Hash.of(outgoing)).join();
-            assertThat(propagation.announcements()).hasSize(1).allMatch(announcement -> announcement.form() == Propagation.Form.UNSOLICITED);
+            assertThat(propagation.announcements())
+                    .hasSize(1)
+                    .allMatch(announcement -> announcement.form() == Propagation.Form.UNSOLICITED);
             assertThat(propagation.relayedTo())
                     .extracting(Propagation.Observation::peer)
                     .containsExactly(Address.loopback(bcoin.port));
@@ -139,8 +137,8 @@ class BitcoinPeersIT {
             try (RealPeer fresh = RealPeer.bcoin(node.address().port())) {
                 Duration before = fresh.cpuTime();
                 await("and in a new bcoin", () -> fresh.call("getblockcount").asInt() == 1_200);
-                System.out.println("CPU time of bcoin: "
-                        + fresh.cpuTime().minus(before).toMillis() + " ms");
+                System.out.println(
+                        "CPU time of bcoin: " + fresh.cpuTime().minus(before).toMillis() + " ms");
                 assertThat(fresh.call("getbestblockhash").asString())
                         .isEqualTo(status(node).tip().toString());
             }

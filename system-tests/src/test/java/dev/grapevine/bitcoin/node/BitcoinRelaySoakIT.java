@@ -1,18 +1,19 @@
 package dev.grapevine.bitcoin.node;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
-import org.junit.jupiter.api.Tag;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.grapevine.bitcoin.BitcoinEvent;
 import dev.grapevine.bitcoin.BitcoinPeer;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.core.Address;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -31,10 +32,10 @@ class BitcoinRelaySoakIT {
     private static final int COINS = 400;
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-
     @Test
     void noTransactionIsLost() throws Exception {
-        long lengthNanos = Duration.ofSeconds(Integer.getInteger("bitcoin.seconds", 600)).toNanos();
+        long lengthNanos =
+                Duration.ofSeconds(Integer.getInteger("bitcoin.seconds", 600)).toNanos();
         ConcurrentLinkedQueue<BitcoinEvent> problems = new ConcurrentLinkedQueue<>();
         Set<String> sent = new LinkedHashSet<>();
         Set<String> confirmed = new LinkedHashSet<>();

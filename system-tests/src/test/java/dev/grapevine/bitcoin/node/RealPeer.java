@@ -1,7 +1,8 @@
 package dev.grapevine.bitcoin.node;
 
-import dev.grapevine.system.Prerequisites;
 import static dev.grapevine.system.Conditions.within;
+
+import dev.grapevine.system.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -205,11 +206,15 @@ final class RealPeer implements AutoCloseable {
     }
 
     private static RealPeer awaitOpen(RealPeer peer) {
-        within(Duration.ofMinutes(2)).ignoreExceptionsInstanceOf(IOException.class).until(() -> {
-            if (!peer.process.isAlive()) throw new IllegalStateException("the peer exited: see errors.log in " + ROOT);
-            for (int port : List.of(peer.port, peer.rpcPort)) new Socket(InetAddress.getLoopbackAddress(), port).close();
-            return true;
-        });
+        within(Duration.ofMinutes(2))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> {
+                    if (!peer.process.isAlive())
+                        throw new IllegalStateException("the peer exited: see errors.log in " + ROOT);
+                    for (int port : List.of(peer.port, peer.rpcPort))
+                        new Socket(InetAddress.getLoopbackAddress(), port).close();
+                    return true;
+                });
         return peer;
     }
 
@@ -231,9 +236,10 @@ final class RealPeer implements AutoCloseable {
             connection.setRequestProperty("Authorization", "Basic dTpw"); // u:p
             connection.setDoOutput(true);
             connection.getOutputStream().write(JSON.writeValueAsBytes(request));
-            JsonNode response =
-                    JSON.readTree(connection.getResponseCode() < 400 ? connection.getInputStream() : connection.getErrorStream());
-            if (!response.path("error").isNull()) throw new IllegalStateException(method + ": " + response.path("error"));
+            JsonNode response = JSON.readTree(
+                    connection.getResponseCode() < 400 ? connection.getInputStream() : connection.getErrorStream());
+            if (!response.path("error").isNull())
+                throw new IllegalStateException(method + ": " + response.path("error"));
             return response.path("result");
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -1,6 +1,5 @@
 package dev.grapevine.cli.inspect;
 
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +13,7 @@ import dev.grapevine.bitcoin.wire.Header;
 import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -50,7 +50,8 @@ class BitcoinInspectorIT {
             assertThat(quiet.events()).isEmpty();
             Block block = block();
             node.command(new BitcoinCommand.SendBlock(block)).join();
-            InspectionSnapshot view = within(Duration.ofSeconds(50)).until(inspector::snapshot, latest -> !latest.events().isEmpty());
+            InspectionSnapshot view = within(Duration.ofSeconds(50))
+                    .until(inspector::snapshot, latest -> !latest.events().isEmpty());
             assertThat(view.events()).singleElement().satisfies(item -> {
                 assertThat(item.kind()).isEqualTo("block");
                 assertThat(item.subject()).isEqualTo(block.header().hash().toString());
@@ -60,13 +61,15 @@ class BitcoinInspectorIT {
             long later = Instant.parse(first.time()).toEpochMilli() + 1;
             List<Propagation.Observation> announcements =
                     List.of(new Propagation.Observation(node.address(), Propagation.Form.INV, 0));
-            Propagation again = new Propagation(block.header().hash(), true, 0, later, announcements, 0, null, List.of(), "");
+            Propagation again =
+                    new Propagation(block.header().hash(), true, 0, later, announcements, 0, null, List.of(), "");
             assertThat(inspector.toEvent(again, 1).time())
                     .as("after the node has read its clock again")
                     .isEqualTo(first.time());
         }
         try (BitcoinInspector inspector = new BitcoinInspector(closedAddress, Network.REGTEST, false)) {
-            assertThatThrownBy(inspector::snapshot).hasMessageContaining(closedAddress + " does not respond: connection refused");
+            assertThatThrownBy(inspector::snapshot)
+                    .hasMessageContaining(closedAddress + " does not respond: connection refused");
         }
     }
 }

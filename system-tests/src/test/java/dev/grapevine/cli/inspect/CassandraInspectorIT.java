@@ -1,6 +1,5 @@
 package dev.grapevine.cli.inspect;
 
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +12,7 @@ import dev.grapevine.core.Address;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -29,7 +29,7 @@ class CassandraInspectorIT {
     private Path folder;
 
     private static ClusterSnapshot await(CassandraObserver observer, Predicate<ClusterSnapshot> condition) {
- return within(Duration.ofMinutes(2)).until(observer::snapshot, condition);
+        return within(Duration.ofMinutes(2)).until(observer::snapshot, condition);
     }
 
     record Result(int code, String out, String err) {}

@@ -1,7 +1,5 @@
 package dev.grapevine.cli.inspect;
 
-import org.junit.jupiter.api.Tag;
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +11,7 @@ import dev.grapevine.cassandra.node.CassandraObserver;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -21,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -216,7 +216,8 @@ class CassandraRingsIT {
             await(
                     "the upgraded node is up",
                     () -> allUp(observer.snapshot(), 2) && changed(second, "RELEASE_VERSION", "5.0.9"));
-            log(CassandraInspector.toSnapshot("", observer.snapshot(), List.of()).warnings());
+            log(CassandraInspector.toSnapshot("", observer.snapshot(), List.of())
+                    .warnings());
             assertNoTrace(observer.address());
         }
     }

@@ -1,11 +1,9 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.system.Prerequisites;
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.system.Prerequisites;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -16,6 +14,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -156,7 +155,7 @@ final class RealCassandra implements AutoCloseable {
         within(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(200)).until(() -> {
             if (!process.isAlive()) throw new IOException("Cassandra exited:\n" + Files.readString(log));
             return startupCount() > count;
-});
+        });
         return this;
     }
 
@@ -308,7 +307,8 @@ final class RealCassandra implements AutoCloseable {
                 if (Files.readString(release).contains("JAVA_VERSION=\"" + feature + "."))
                     found.put(feature, home + "/bin/java");
         }
-        Prerequisites.require(!found.isEmpty(), "no Java 17 or 21 is in /usr/lib/jvm (Debian package openjdk-17-jre-headless)");
+        Prerequisites.require(
+                !found.isEmpty(), "no Java 17 or 21 is in /usr/lib/jvm (Debian package openjdk-17-jre-headless)");
         return found.values().iterator().next();
     }
 }

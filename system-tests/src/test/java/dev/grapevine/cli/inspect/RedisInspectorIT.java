@@ -1,10 +1,8 @@
 package dev.grapevine.cli.inspect;
 
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
@@ -15,6 +13,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -50,13 +49,14 @@ class RedisInspectorIT {
     }
 
     private InspectionSnapshot await(Jedis node, Predicate<InspectionSnapshot> condition) {
- return within(Duration.ofSeconds(90)).until(() -> inspector.snapshot(RedisServers.addressOf(node)), condition);
+        return within(Duration.ofSeconds(90)).until(() -> inspector.snapshot(RedisServers.addressOf(node)), condition);
     }
 
     @Test
     void showsSlotsFailuresAndViews() throws Exception {
         Jedis lone = servers.start();
-        assertThat(inspector.snapshot(RedisServers.addressOf(lone)).warnings()).containsExactly("16384 of 16384 slots have no owner.");
+        assertThat(inspector.snapshot(RedisServers.addressOf(lone)).warnings())
+                .containsExactly("16384 of 16384 slots have no owner.");
         List<Jedis> masters = servers.cluster();
         Jedis a = masters.get(0);
         Jedis b = masters.get(1);
@@ -73,7 +73,8 @@ class RedisInspectorIT {
         a.clusterSetSlotStable(93);
 
         b.aclSetUser("default", "-cluster|forget");
-        assertThatThrownBy(() -> new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), item -> {}))
+        assertThatThrownBy(
+                        () -> new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), item -> {}))
                 .hasMessageContainingAll(victim, "CLUSTER FORGET");
         assertThat(a.clusterNodes().lines()).as("it has not joined").hasSize(3);
 
@@ -100,7 +101,8 @@ class RedisInspectorIT {
         String victim = RedisServers.addressOf(second).toString();
         String successor = RedisServers.addressOf(b).toString();
         List<String> warnings = new ArrayList<>();
-        try (RedisObserver observer = new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), warnings::add)) {
+        try (RedisObserver observer =
+                new RedisObserver(inspector, RedisServers.addressOf(a), Address.loopback(0), warnings::add)) {
             RedisServers.await(() -> observer.snapshot().members().size() == 5);
             RedisServers.await(() -> observer.snapshot().warnings().isEmpty());
             for (Jedis item : List.of(a, b, second))
@@ -127,7 +129,10 @@ class RedisInspectorIT {
                     .containsSubsequence("suspected", "failed", "votes-requested", "slots-moved", "promoted");
             assertThat(lastEvent(observer, "promoted").subject()).isEqualTo(successor);
             assertThat(String.join("\n", lastEvent(observer, "promoted").evidence()))
-                    .containsSubsequence("suspects " + victim, victim + " is marked as failed", "requests votes to replace " + victim);
+                    .containsSubsequence(
+                            "suspects " + victim,
+                            victim + " is marked as failed",
+                            "requests votes to replace " + victim);
             RedisServers.await(() -> observer.snapshot().warnings().stream().noneMatch(item -> item.contains("slots")));
         }
         for (Jedis item : List.of(a, masters.get(2), b))
@@ -145,7 +150,7 @@ class RedisInspectorIT {
     @Test
     @SuppressWarnings("deprecation") // as in the command
     void anObserverJoinsOverTls(@TempDir Path folder) throws Exception {
-        
+
         TestKeys keys = TestKeys.in(folder);
         Path key = pem(
                 folder,
@@ -186,9 +191,12 @@ class RedisInspectorIT {
     void anObserverJoinsOverIpv6() throws Exception {
         Jedis server = servers.start("--bind", "127.0.0.1", "::1");
         server.clusterAddSlotsRange(0, 16_383);
-        HostAndPort address = HostAndPort.from("[::1]:" + RedisServers.addressOf(server).getPort());
+        HostAndPort address =
+                HostAndPort.from("[::1]:" + RedisServers.addressOf(server).getPort());
         joinAndLeave(inspector, server, address, Address.ipv4(0, 0));
-        assertThat(inspector.snapshot(address).members()).extracting(MemberInfo::name).containsExactly(address.toString());
+        assertThat(inspector.snapshot(address).members())
+                .extracting(MemberInfo::name)
+                .containsExactly(address.toString());
 
         NodeLine lost = new NodeLine("id", ":0", 0, List.of("master", "noaddr"), "-", 1, List.of());
         assertThat(RedisInspector.names(address, List.of(lost))).containsExactly(Map.entry("id", "id"));
@@ -200,7 +208,8 @@ class RedisInspectorIT {
         Jedis outsider = servers.start();
         List<String> warnings = new CopyOnWriteArrayList<>();
         String name = RedisServers.addressOf(outsider).toString();
-        try (RedisObserver observer = new RedisObserver(inspector, RedisServers.addressOf(member), Address.loopback(0), warnings::add)) {
+        try (RedisObserver observer =
+                new RedisObserver(inspector, RedisServers.addressOf(member), Address.loopback(0), warnings::add)) {
             try (Jedis client = new Jedis(observer.clientPort())) {
                 client.clusterMeet("127.0.0.1", RedisServers.addressOf(outsider).getPort());
             }
@@ -213,7 +222,8 @@ class RedisInspectorIT {
         assertThat(member.clusterNodes().lines()).hasSize(1);
     }
 
-    private static void joinAndLeave(RedisInspector inspector, Jedis server, HostAndPort address, Address bindAddress) throws Exception {
+    private static void joinAndLeave(RedisInspector inspector, Jedis server, HostAndPort address, Address bindAddress)
+            throws Exception {
         List<String> warnings = new ArrayList<>();
         try (RedisObserver observer = new RedisObserver(inspector, address, bindAddress, warnings::add)) {
             assertThat(observer.snapshot().members()).hasSize(2);

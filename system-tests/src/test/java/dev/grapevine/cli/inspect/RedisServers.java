@@ -1,16 +1,14 @@
 package dev.grapevine.cli.inspect;
 
-import dev.grapevine.system.Prerequisites;
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
-import java.io.File;
+import dev.grapevine.system.Prerequisites;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,7 +102,8 @@ final class RedisServers implements AutoCloseable {
             master.clusterSetConfigEpoch(++epoch);
             slot = last + 1;
         }
-        for (Jedis master : masters.subList(1, size)) masters.getFirst().clusterMeet("127.0.0.1", addressOf(master).getPort());
+        for (Jedis master : masters.subList(1, size))
+            masters.getFirst().clusterMeet("127.0.0.1", addressOf(master).getPort());
         await(() -> masters.stream().allMatch(master -> master.clusterInfo().contains("cluster_state:ok")));
         return masters;
     }

@@ -40,25 +40,31 @@ class RedisSoakIT {
 
     @Test
     void theServersDoNotNoticeAnObserver(@TempDir Path folder) throws Exception {
-        try (RedisServers lab = new RedisServers("redis-server", "--cluster-node-timeout", NODE_TIMEOUT_MILLIS, "--loglevel", "debug")) {
+        try (RedisServers lab = new RedisServers(
+                "redis-server", "--cluster-node-timeout", NODE_TIMEOUT_MILLIS, "--loglevel", "debug")) {
             List<Jedis> servers = new ArrayList<>(lab.cluster(MASTERS));
             for (Jedis master : List.copyOf(servers)) servers.add(lab.replicate(master));
             awaitHealthy(servers, servers.size());
             String seed = RedisServers.addressOf(servers.getFirst()).toString();
             Path errors = folder.resolve("errors");
-            Process observer = Distribution.process("inspect", "redis", seed, "--join", "--bind", "127.0.0.1:0", "--json")
+            Process observer = Distribution.process(
+                            "inspect", "redis", seed, "--join", "--bind", "127.0.0.1:0", "--json")
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(errors.toFile())
                     .start();
             try {
                 awaitHealthy(servers, servers.size() + 1);
                 Map<Jedis, Long> startupLines = new HashMap<>();
-                for (Jedis server : servers) startupLines.put(server, lab.log(server).lines().count());
+                for (Jedis server : servers)
+                    startupLines.put(server, lab.log(server).lines().count());
 
                 soak(servers, observer);
 
                 for (Jedis server : servers)
-                    assertThat(lab.log(server).lines().skip(startupLines.get(server)).filter(NOTEWORTHY.asPredicate()))
+                    assertThat(lab.log(server)
+                                    .lines()
+                                    .skip(startupLines.get(server))
+                                    .filter(NOTEWORTHY.asPredicate()))
                             .as("log of %s", RedisServers.addressOf(server))
                             .isEmpty();
                 assertClusterCheckPasses(seed);
@@ -80,8 +86,12 @@ class RedisSoakIT {
             assertHealthy(servers, servers.size() + 1);
         }
         Duration cpu = observer.info().totalCpuDuration().orElseThrow().minus(cpuBefore);
-        System.out.printf("%d servers for %d s: the observer used %.2f %% of a core and %d MiB%n", servers.size(),
-                CHECK_INTERVAL.toSeconds() * checks, 100.0 * cpu.toMillis() / (CHECK_INTERVAL.toMillis() * checks), residentMib(observer));
+        System.out.printf(
+                "%d servers for %d s: the observer used %.2f %% of a core and %d MiB%n",
+                servers.size(),
+                CHECK_INTERVAL.toSeconds() * checks,
+                100.0 * cpu.toMillis() / (CHECK_INTERVAL.toMillis() * checks),
+                residentMib(observer));
     }
 
     /** Waits until the cluster has been healthy for five seconds, so that the handshakes are over. */
@@ -92,12 +102,16 @@ class RedisSoakIT {
     private static void assertHealthy(List<Jedis> servers, int nodes) {
         for (Jedis server : servers) {
             assertThat(server.clusterInfo()).contains("cluster_state:ok");
-            assertThat(server.clusterNodes()).hasLineCount(nodes).doesNotContain("fail", "handshake", "noaddr", "disconnected");
+            assertThat(server.clusterNodes())
+                    .hasLineCount(nodes)
+                    .doesNotContain("fail", "handshake", "noaddr", "disconnected");
         }
     }
 
     private static void assertClusterCheckPasses(String seed) throws Exception {
-        Process check = new ProcessBuilder("redis-cli", "--cluster", "check", seed).redirectErrorStream(true).start();
+        Process check = new ProcessBuilder("redis-cli", "--cluster", "check", seed)
+                .redirectErrorStream(true)
+                .start();
         String output = String.join("\n", check.inputReader().lines().toList());
         assertThat(check.waitFor()).as(output).isZero();
         assertThat(output).doesNotContain("WARNING", "ERR");

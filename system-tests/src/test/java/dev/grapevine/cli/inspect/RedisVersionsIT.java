@@ -41,11 +41,22 @@ class RedisVersionsIT {
 
     /** Installs a conda-forge package, and returns the path of the executable with the same name. */
     private static String install(String name, String version) throws Exception {
-        Path prefix = Files.createDirectories(Path.of("target", "peers")).resolve(name + "-" + version).toAbsolutePath();
+        Path prefix = Files.createDirectories(Path.of("target", "peers"))
+                .resolve(name + "-" + version)
+                .toAbsolutePath();
         Path executable = prefix.resolve("bin").resolve(name);
         if (!Files.isExecutable(executable)) {
             Prerequisites.requireProgram("micromamba", "https://mamba.readthedocs.io");
-            Process process = new ProcessBuilder("micromamba", "create", "-y", "-q", "-p", prefix.toString(), "-c", "conda-forge", name + "=" + version)
+            Process process = new ProcessBuilder(
+                            "micromamba",
+                            "create",
+                            "-y",
+                            "-q",
+                            "-p",
+                            prefix.toString(),
+                            "-c",
+                            "conda-forge",
+                            name + "=" + version)
                     .redirectErrorStream(true)
                     .start();
             String output = String.join("\n", process.inputReader().lines().toList());

@@ -1,6 +1,5 @@
 package dev.grapevine.cli.inspect;
 
-import java.time.Duration;
 import static dev.grapevine.system.Conditions.within;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -35,16 +35,17 @@ public final class RunningInspector implements AutoCloseable {
                         new PrintWriter(Writer.nullWriter()), new PrintWriter(err), line.toArray(String[]::new)));
         Matcher matcher = Pattern.compile("Open (\\S+) in a browser").matcher("");
         within(TIMEOUT).until(() -> {
- assertThat(thread.isAlive()).as(err::toString).isTrue();
- return matcher.reset(err.toString()).find();
- });
+            assertThat(thread.isAlive()).as(err::toString).isTrue();
+            return matcher.reset(err.toString()).find();
+        });
         address = matcher.group(1);
     }
 
     /** Polls {@code path} until the response contains {@code expected}, and returns that response. */
     public String await(String path, String expected) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(address + path)).build();
-        return within(TIMEOUT).until(() -> http.send(request, BodyHandlers.ofString()).body(), body -> body.contains(expected));
+        return within(TIMEOUT)
+                .until(() -> http.send(request, BodyHandlers.ofString()).body(), body -> body.contains(expected));
     }
 
     @Override

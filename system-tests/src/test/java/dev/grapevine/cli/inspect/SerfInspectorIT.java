@@ -40,7 +40,8 @@ class SerfInspectorIT {
             respond(divergent, all.subList(1, all.size()));
             SerfInspector inspector = new SerfInspector(wire, keys, false);
             for (int i2 = 0; i2 < 5; i2++)
-                assertThat(inspector.snapshot(new InetSocketAddress(loopback, shared.getLocalPort()))
+                assertThat(inspector
+                                .snapshot(new InetSocketAddress(loopback, shared.getLocalPort()))
                                 .views())
                         .filteredOn(view ->
                                 !view.suspicions().isEmpty() || !view.error().isEmpty())
@@ -62,7 +63,8 @@ class SerfInspectorIT {
     }
 
     private static NodeState alive(String name, ServerSocket server) {
-        return new NodeState(name, Bytes.of(server.getInetAddress().getAddress()), server.getLocalPort(), null, 1, 0, null);
+        return new NodeState(
+                name, Bytes.of(server.getInetAddress().getAddress()), server.getLocalPort(), null, 1, 0, null);
     }
 
     private void respond(ServerSocket port, List<NodeState> members) {

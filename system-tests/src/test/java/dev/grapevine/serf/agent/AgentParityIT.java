@@ -93,14 +93,16 @@ class AgentParityIT {
     void signalSettingsAreHonored(SerfProcess.Kind kind) throws Exception {
         SerfProcess watcher = lab.start(other(kind), "watcher", "-profile=local");
         Path leaveConfig = Files.writeString(lab.folder.resolve("polite.json"), "{\"leave_on_terminate\": true}");
-        SerfProcess agent = lab.start(kind, "agent", "-profile=local", "-config-file=" + leaveConfig, "-join=" + lab.ip(1));
+        SerfProcess agent =
+                lab.start(kind, "agent", "-profile=local", "-config-file=" + leaveConfig, "-join=" + lab.ip(1));
         watcher.awaitAlive(2);
         agent.signal("TERM");
         assertThat(agent.awaitExit()).isZero();
         watcher.awaitStatus("agent", "left", TIMEOUT);
-        Path skipLeaveConfig = Files.writeString(lab.folder.resolve("rude.json"), "{\"skip_leave_on_interrupt\": true}");
-        SerfProcess again =
-                lab.startAt(2, kind, "agent", "-profile=local", "-config-file=" + skipLeaveConfig, "-join=" + lab.ip(1));
+        Path skipLeaveConfig =
+                Files.writeString(lab.folder.resolve("rude.json"), "{\"skip_leave_on_interrupt\": true}");
+        SerfProcess again = lab.startAt(
+                2, kind, "agent", "-profile=local", "-config-file=" + skipLeaveConfig, "-join=" + lab.ip(1));
         watcher.awaitStatus("agent", "alive", TIMEOUT);
         again.signal("INT");
         assertThat(again.awaitExit()).isEqualTo(1);

@@ -39,7 +39,8 @@ class InspectSerfIT {
 
         try (RunningInspector inspector = new RunningInspector("serf", lab.ip(1), "--key-file", key.toString())) {
             // A ping that times out on a busy machine is repeated after half a minute.
-            within(Duration.ofMinutes(2)).until(() -> !inspector.await("/v1/members", "second").contains("\"rttMillis\":null"));
+            within(Duration.ofMinutes(2))
+                    .until(() -> !inspector.await("/v1/members", "second").contains("\"rttMillis\":null"));
             JsonNode members = JsonMapper.shared().readTree(inspector.await("/v1/members", "second"));
             assertThat(members.findValues("rttMillis"))
                     .extracting(rtt -> rtt.asDouble() > 0)

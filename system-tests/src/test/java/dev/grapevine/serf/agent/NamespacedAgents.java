@@ -21,7 +21,8 @@ final class NamespacedAgents implements AutoCloseable {
     SerfProcess start(int host, SerfProcess.Kind kind, String name, String... flags) throws IOException {
         String address = network.address(host);
         Path log = Files.createTempFile("serf-", name + ".log");
-        SerfProcess agent = SerfProcess.startUnder(network.on(host), kind, name, address, address + ":7373", log, flags);
+        SerfProcess agent =
+                SerfProcess.startUnder(network.on(host), kind, name, address, address + ":7373", log, flags);
         started.add(agent);
         return agent.awaitUp();
     }

@@ -80,7 +80,8 @@ class PartitionIT {
         first.awaitAlive(2);
         second.awaitAlive(2);
         // Serf's first query may be lost, and it sends the next one a minute later.
-        SerfProcess.await("discovery", TIMEOUT, () -> (first.output() + second.output()).contains("agent.mdns: Joined"));
+        SerfProcess.await(
+                "discovery", TIMEOUT, () -> (first.output() + second.output()).contains("agent.mdns: Joined"));
         assertThat(other.statuses()).containsOnlyKeys("stranger");
     }
 

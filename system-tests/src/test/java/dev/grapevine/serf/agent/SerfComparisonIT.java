@@ -1,7 +1,5 @@
 package dev.grapevine.serf.agent;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
 import java.io.IOException;
@@ -14,6 +12,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /**
  * Measures Serf and our agent with the same cluster size and prints a table. The traffic rows count everything on the
@@ -47,7 +47,6 @@ class SerfComparisonIT {
     private final Duration idle = Duration.ofSeconds(Integer.getInteger("serf.idle.seconds", 30));
     private final Duration settle = Duration.ofSeconds(Integer.getInteger("serf.settle.seconds", 10));
 
-
     @Test
     void comparesBothAgents() throws Exception {
         SerfProcess.requireSerf();
@@ -57,7 +56,7 @@ class SerfComparisonIT {
         System.out.println("| | serf | grapevine |");
         System.out.println("|---|---:|---:|");
         row("start-up to answering RPC, median, ms", real.startMillis(), ours.startMillis());
-        
+
         row("launch of all with -join to full membership, ms", real.launchMillis(), ours.launchMillis());
         row("join of all that run to full membership, ms", real.membershipMillis(), ours.membershipMillis());
         row("packets per agent in the 15 s of that join", real.joinPackets(), ours.joinPackets());
@@ -73,8 +72,6 @@ class SerfComparisonIT {
     private static void row(String label, double real, double ours) {
         System.out.printf(Locale.ROOT, "| %s | %.1f | %.1f |%n", label, real, ours);
     }
-
-
 
     private Measurements measure(SerfProcess.Kind kind) throws Exception {
         System.err.println("measuring " + kind);
@@ -172,7 +169,8 @@ class SerfComparisonIT {
                 }
                 long begin = System.nanoTime();
                 sender.call(new RpcRequest.Event("e" + i, null, false));
-                if (!receipts.await(60, TimeUnit.SECONDS)) throw new AssertionError("an event did not reach every agent");
+                if (!receipts.await(60, TimeUnit.SECONDS))
+                    throw new AssertionError("an event did not reach every agent");
                 millis[i] = (System.nanoTime() - begin) / NANOS_PER_MILLI;
             }
         }

@@ -1,6 +1,5 @@
 package dev.grapevine.serf.agent;
 
-import dev.grapevine.system.Conditions;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.OURS;
 import static dev.grapevine.serf.agent.SerfProcess.Kind.REAL;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.serf.msgpack.Bytes;
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcRequest;
+import dev.grapevine.system.Conditions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -193,13 +192,17 @@ class SerfInteropIT {
         peer.awaitStatus("victim", "left", TIMEOUT);
         prune(agent, "victim");
         for (SerfProcess viewer : List.of(agent, peer))
-            Conditions.within(TIMEOUT).pollInterval(PRUNE_RETRY_INTERVAL).alias(viewer.name + " pruned the member").until(() -> {
-                if (!viewer.statuses().containsKey("victim")) return true;
-                // Serf sends a prune only twice, once of them to the dead member, and no push/pull repairs a miss.
-                // Its operators have to repeat the command; ours do not.
-                if (kind == REAL) prune(agent, "victim");
-                return false;
-            });
+            Conditions.within(TIMEOUT)
+                    .pollInterval(PRUNE_RETRY_INTERVAL)
+                    .alias(viewer.name + " pruned the member")
+                    .until(() -> {
+                        if (!viewer.statuses().containsKey("victim")) return true;
+                        // Serf sends a prune only twice, once of them to the dead member, and no push/pull repairs a
+                        // miss.
+                        // Its operators have to repeat the command; ours do not.
+                        if (kind == REAL) prune(agent, "victim");
+                        return false;
+                    });
     }
 
     private static void prune(SerfProcess agent, String member) throws Exception {
@@ -257,7 +260,8 @@ class SerfInteropIT {
         SerfProcess second = lab.startAt(
                 2, kind, "goes", "-snapshot=" + snapshot, "-event-handler=user=echo $SERF_USER_EVENT >> " + events);
         second.awaitAlive(2);
-        SerfProcess.await("the event that was missed", TIMEOUT, () -> read(events).equals("missed\n"), () -> read(events));
+        SerfProcess.await(
+                "the event that was missed", TIMEOUT, () -> read(events).equals("missed\n"), () -> read(events));
     }
 
     private static String read(Path path) {
@@ -280,7 +284,8 @@ class SerfInteropIT {
         victim.kill();
         lab.startAt(3, kind, "victim", "-tag=run=2", "-join=" + lab.ip(1));
         for (SerfProcess member : List.of(watcher, third)) {
-            SerfProcess.await("the new tags", TIMEOUT, () -> member.tagsOf("victim").equals(Map.of("run", "2")));
+            SerfProcess.await(
+                    "the new tags", TIMEOUT, () -> member.tagsOf("victim").equals(Map.of("run", "2")));
             member.awaitStatus("victim", "alive", TIMEOUT);
         }
     }

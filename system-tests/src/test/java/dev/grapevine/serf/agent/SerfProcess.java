@@ -1,15 +1,11 @@
 package dev.grapevine.serf.agent;
 
-import org.awaitility.core.ConditionTimeoutException;
-import dev.grapevine.system.Distribution;
-import dev.grapevine.system.Conditions;
-import dev.grapevine.system.Prerequisites;
-import static org.assertj.core.api.Assumptions.assumeThat;
-
 import dev.grapevine.serf.rpc.RpcBody;
 import dev.grapevine.serf.rpc.RpcMember;
 import dev.grapevine.serf.rpc.RpcRequest;
-import java.io.File;
+import dev.grapevine.system.Conditions;
+import dev.grapevine.system.Distribution;
+import dev.grapevine.system.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** An agent process, either Serf or ours, with its output in a file. */
 final class SerfProcess implements AutoCloseable {
@@ -35,7 +32,6 @@ final class SerfProcess implements AutoCloseable {
         REAL,
         OURS
     }
-
 
     private static final ScheduledThreadPoolExecutor DEADLINES = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon(true).name("deadlines").factory());
@@ -53,7 +49,6 @@ final class SerfProcess implements AutoCloseable {
         this.log = log;
         this.process = process;
     }
-
 
     /** Skips the test if Serf is not installed, or fails it in CI. */
     static void requireSerf() {

@@ -136,15 +136,24 @@ class StartupErrorsIT {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int status = SerfMain.run(new PrintWriter(out), new PrintWriter(err), Map.of(), args);
-        assertThat(withoutDetails(new SerfProcess.Result(status, out.toString(), err.toString()))).isEqualTo(withoutDetails(expected));
+        assertThat(withoutDetails(new SerfProcess.Result(status, out.toString(), err.toString())))
+                .isEqualTo(withoutDetails(expected));
     }
 
     /** Removes the text that comes from a JSON parser, a base64 decoder or the operating system. */
     private static SerfProcess.Result withoutDetails(SerfProcess.Result result) {
-        String prefixes = String.join("|", "Error (?:decoding|reading) '[^']*'", "Failed to (?:decode|read) tags file",
-                "Invalid encryption key", "Invalid network interface", "failed to obtain an address",
-                "failed to open snapshot", "Error starting RPC listener", "Failed to resolve \\S+");
-        String out = result.out().replaceFirst("(?s)(" + prefixes + "): .+", "$1")
+        String prefixes = String.join(
+                "|",
+                "Error (?:decoding|reading) '[^']*'",
+                "Failed to (?:decode|read) tags file",
+                "Invalid encryption key",
+                "Invalid network interface",
+                "failed to obtain an address",
+                "failed to open snapshot",
+                "Error starting RPC listener",
+                "Failed to resolve \\S+");
+        String out = result.out()
+                .replaceFirst("(?s)(" + prefixes + "): .+", "$1")
                 .replaceFirst("(?s)(stat|Failed to read keyring file:) .+", "unreadable keyring file");
         return new SerfProcess.Result(result.status(), out, result.err());
     }

@@ -1,8 +1,8 @@
 package dev.grapevine.serf.fuzz;
 
-import dev.grapevine.serf.Seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.serf.Seeds;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -110,7 +110,8 @@ class MutatedVectorsTest {
     }
 
     private static byte[] mutate(byte[] bytes, RandomGenerator random) {
-        byte[] mutated = random.nextInt(3) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length + 1)) : bytes.clone();
+        byte[] mutated =
+                random.nextInt(3) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length + 1)) : bytes.clone();
         for (int i = random.nextInt(4); i > 0 && mutated.length > 0; i--)
             mutated[random.nextInt(mutated.length)] = (byte) random.nextInt(256);
         return mutated;

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,7 +94,6 @@ class SnapshotAndKeyringFileTest {
             assertThat(file.snapshot().eventClock()).isEqualTo(20_000);
         }
     }
-
 
     @Test
     void aKeyringIsWrittenAsTheRealAgentDoesAndReadAgain() throws Exception {

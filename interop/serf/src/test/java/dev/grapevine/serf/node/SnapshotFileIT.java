@@ -24,7 +24,8 @@ class SnapshotFileIT {
             assertThat(Thread.interrupted()).isTrue();
             assertThat(warnings).hasSize(1);
             assertThat(path).content().doesNotContain("alive: a");
-            await().atMost(Duration.ofSeconds(30)).until(() -> Files.readString(path).contains("alive: a"));
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> Files.readString(path).contains("alive: a"));
             assertThat(path).content().startsWith("alive: a 127.0.0.1:7\n");
         }
     }
