@@ -1,4 +1,4 @@
-// Keeps bcoin from asking for its public address, and from dialling anybody beyond this computer.
+// Stops bcoin from looking up its public address and from connecting to anything but loopback.
 'use strict';
 const net = require('net');
 const bdns = require('bdns');

@@ -181,7 +181,7 @@ final class RealPeer implements AutoCloseable {
         return install(
                 "bitcoinj",
                 "lib",
-                List.of("pom.xml", "Purse.java"),
+                List.of("pom.xml", "WalletPeer.java"),
                 maven.toString(),
                 "-q",
                 "-B",
@@ -191,7 +191,7 @@ final class RealPeer implements AutoCloseable {
                 "-DoutputDirectory=lib");
     }
 
-    /** Starts a bitcoinj wallet that connects to {@code peerPort}; see {@code Wallet.java}. */
+    /** Starts a bitcoinj wallet that connects to {@code peerPort}; see {@code WalletPeer.java}. */
     static RealPeer bitcoinj(int peerPort) {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
         List<String> command = List.of(
@@ -200,7 +200,7 @@ final class RealPeer implements AutoCloseable {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 "lib/*",
-                "Purse.java",
+                "WalletPeer.java",
                 "" + peerPort);
         return new RealPeer(0, 0, 0, start(installBitcoinj(), Map.of(), command));
     }

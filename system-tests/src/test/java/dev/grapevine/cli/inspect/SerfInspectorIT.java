@@ -39,7 +39,7 @@ class SerfInspectorIT {
             respond(shared, all);
             respond(divergent, all.subList(1, all.size()));
             SerfInspector inspector = new SerfInspector(wire, keys, false);
-            for (int i2 = 0; i2 < 5; i2++)
+            for (int attempt = 0; attempt < 5; attempt++)
                 assertThat(inspector
                                 .snapshot(new InetSocketAddress(loopback, shared.getLocalPort()))
                                 .views())

@@ -17,11 +17,11 @@ import org.bitcoinj.wallet.SendRequest;
 import org.bitcoinj.wallet.Wallet;
 
 /**
- * A bitcoinj wallet that dials one node: java -cp "lib/*" Purse.java PORT. It answers each line with one line. Addresses
- * are those of bcoin, which has a prefix of its own on the network for tests.
+ * A bitcoinj wallet that connects to one node: java -cp "lib/*" WalletPeer.java PORT. It prints one line per command.
+ * Addresses use the regtest prefix of bcoin.
  */
-public class Purse {
-    private static final int BCOIN = 0x3C;
+public class WalletPeer {
+    private static final int BCOIN_ADDRESS_PREFIX = 0x3C;
 
     public static void main(String[] args) throws Exception {
         Wallet wallet = Wallet.createDeterministic(BitcoinNetwork.REGTEST, ScriptType.P2PKH);
@@ -40,7 +40,7 @@ public class Purse {
         for (String line; (line = in.readLine()) != null; ) {
             String[] words = line.split(" ");
             System.out.println(switch (words[0]) {
-                case "address" -> Base58.encodeChecked(BCOIN, wallet.currentReceiveKey().getPubKeyHash());
+                case "address" -> Base58.encodeChecked(BCOIN_ADDRESS_PREFIX, wallet.currentReceiveKey().getPubKeyHash());
                 case "height" -> chain.getBestChainHeight();
                 case "pending" -> wallet.getPendingTransactions().size();
                 case "balance" -> wallet.getBalance(Wallet.BalanceType.AVAILABLE).value;
@@ -54,7 +54,7 @@ public class Purse {
                     peers.broadcastTransaction(request.tx, 1, false);
                     yield request.tx.getTxId();
                 }
-                default -> "no such command: " + line;
+                default -> "unknown command: " + line;
             });
         }
         System.exit(0);
