@@ -17,7 +17,7 @@ public record ProtocolSettings(
 
     public ProtocolSettings {
         if (topicBufferBytes < 2 << 20)
-            throw new IllegalArgumentException("maxKeptBytes must be 2 MiB or more, not " + topicBufferBytes);
+            throw new IllegalArgumentException("topicBufferBytes must be at least 2 MiB: " + topicBufferBytes);
         if (stateBytesPerSecond < 1024)
             throw new IllegalArgumentException("stateBytesPerSecond must be at least 1024, not " + stateBytesPerSecond);
     }

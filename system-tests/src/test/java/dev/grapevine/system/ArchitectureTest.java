@@ -40,34 +40,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks the dependencies between modules and the purity of protocols, as docs/architecture.md states them. */
 class ArchitectureTest {
     /** The modules that each module may depend on, by directory name. Every shipped module needs an entry. */
-    private static final Map<String, Set<String>> ARROWS = Map.ofEntries(
-            entry("core", Set.of()),
-            entry("node", Set.of("core")),
-            entry("sim", Set.of("core")),
-            entry("sweep", Set.of("core", "sim")),
-            entry("micrometer", Set.of("core", "node")),
-            entry("testkit", Set.of("core", "node", "sim")),
-            entry("serf", Set.of("core")),
-            entry("redis", Set.of("core")),
-            entry("cassandra", Set.of("core")),
-            entry("bitcoin", Set.of("core")),
-            entry("dialects", Set.of("core", "serf", "redis", "cassandra", "bitcoin", "node")),
-            entry(
-                    "agent",
-                    Set.of(
-                            "core",
-                            "node",
-                            "micrometer",
-                            "sim",
-                            "sweep",
-                            "serf",
-                            "redis",
-                            "cassandra",
-                            "bitcoin",
-                            "dialects")));
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(entry("core", Set.of()), entry("node", Set.of("core")), entry("sim", Set.of("core")), entry("testkit", Set.of("core", "node", "sim")), entry("micrometer", Set.of("core", "node")), entry("serf", Set.of("core", "node")), entry("redis", Set.of("core", "node")), entry("cassandra", Set.of("core", "node")), entry("bitcoin", Set.of("core", "node")), entry("serf-agent", Set.of("core", "node", "serf")), entry("agent", Set.of("core", "node", "micrometer")), entry("examples", Set.of("core", "node")), entry("cli", Set.of("core", "node", "sim", "agent", "serf", "serf-agent", "redis", "cassandra", "bitcoin")));
 
     private static final List<String> MODULES =
-            ARROWS.keySet().stream().sorted().toList();
+            ALLOWED_DEPENDENCIES.keySet().stream().sorted().toList();
     private static final Pattern MODULE_OF_PATH = Pattern.compile("/([a-z-]+)/target/");
 
     private static final JavaClasses ALL = new ClassFileImporter()
@@ -75,21 +51,21 @@ class ArchitectureTest {
             .importPackages("dev.grapevine");
 
     @Test
-    void everyModuleIsCheckedAndHasItsArrows() {
+    void everyModuleIsChecked() {
         assertThat(ALL.stream().map(ArchitectureTest::moduleOf).distinct().sorted())
                 .isEqualTo(MODULES);
     }
 
     @ParameterizedTest
     @FieldSource("MODULES")
-    void aModuleImportsOnlyWhatItsArrowsAllow(String module) {
-        Set<String> seen = ARROWS.getOrDefault(module, Set.of());
+    void aModuleImportsOnlyItsAllowedDependencies(String module) {
+        Set<String> allowed = ALLOWED_DEPENDENCIES.getOrDefault(module, Set.of());
         classes()
                 .that(areIn(module))
                 .should()
                 .onlyDependOnClassesThat(describe(
-                        "are in " + module + " or in " + seen + " or foreign",
-                        to -> !isOurs(to) || moduleOf(to).equals(module) || seen.contains(moduleOf(to))))
+                        "are in " + module + " or in " + allowed + " or third-party",
+                        to -> !isOurs(to) || moduleOf(to).equals(module) || allowed.contains(moduleOf(to))))
                 .check(ALL);
     }
 
@@ -97,10 +73,10 @@ class ArchitectureTest {
     @ValueSource(strings = {"core", "serf", "redis", "cassandra", "bitcoin"})
     void aProtocolUsesOnlyThePurePartsOfTheJdk(String module) {
         classes()
-                .that(areIn(module))
+                .that(arePure(module))
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(
-                                "java..", "javax.crypto..", "org.jspecify..", "dev.grapevine..")
+                                "java..", "javax.crypto..", "org.jspecify..").or(arePure("core")).or(arePure(module))
                         .or(describe(
                                 "match Serf's filters",
                                 type -> module.equals("serf")
@@ -111,7 +87,7 @@ class ArchitectureTest {
                                         && type.getPackageName().equals("net.jpountz.lz4"))))
                 .check(ALL);
         noClasses()
-                .that(areIn(module))
+                .that(arePure(module))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
                                 "java.net..",
@@ -130,7 +106,7 @@ class ArchitectureTest {
     @ValueSource(strings = {"core", "serf", "redis", "cassandra", "bitcoin"})
     void aProtocolTakesTimeAndRandomNumbersAsArguments(String module) {
         noClasses()
-                .that(areIn(module))
+                .that(arePure(module))
                 .should()
                 .callCodeUnitWhere(
                         describe("reads a clock or draws ambient randomness", call -> isAmbient(call.getTarget())))
@@ -187,7 +163,10 @@ class ArchitectureTest {
                 type -> isOurs(type) && moduleOf(type).equals(module));
     }
 
-    private static boolean isOurs(JavaClass type) {
+    /** Everything in a protocol module is pure, except its package {@code node}, which runs the machine on sockets. */
+private static DescribedPredicate<JavaClass> arePure(String module) { return areIn(module).and(describe("are outside its package node", type -> !type.getPackageName().endsWith(".node"))); }
+
+private static boolean isOurs(JavaClass type) {
         return type.getPackageName().startsWith("dev.grapevine");
     }
 
@@ -198,8 +177,8 @@ class ArchitectureTest {
                 .orElseThrow(() -> new IllegalStateException(type + " has no source"))
                 .getUri()
                 .toString();
-        Matcher folder = MODULE_OF_PATH.matcher(path);
-        if (!folder.find()) throw new IllegalStateException(path + " is in no module of this build");
-        return folder.group(1);
+        Matcher directory = MODULE_OF_PATH.matcher(path);
+        if (!directory.find()) throw new IllegalStateException(path + " is in no module of this build");
+        return directory.group(1);
     }
 }

@@ -250,7 +250,7 @@ class SimulatedClusterTest {
                 .hasCauseInstanceOf(TimeoutException.class);
         assertThatThrownBy(() -> new CompletableFutureOf(a).never().join())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("within an hour of virtual time");
+                .hasMessageContaining("timed out after an hour of virtual time");
         CompletableFuture<?> asked =
                 a.query("slow").timeout(Duration.ofMinutes(30)).send();
         a.onQuery(request ->

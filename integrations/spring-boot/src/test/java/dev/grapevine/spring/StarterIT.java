@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
@@ -55,7 +56,7 @@ class StarterIT {
         });
         orders.withPropertyValues("grapevine.service=old").run(context -> {
             Grapevine node = context.getBean(Grapevine.class);
-            node.awaitMembers(members -> node.services().of("orders-1").isEmpty(), Duration.ofSeconds(10));
+            await().until(() -> node.services().of("orders-1").isEmpty());
         });
     }
 
@@ -78,8 +79,7 @@ class StarterIT {
                     .run(context -> {
                         Grapevine duplicate = context.getBean(Grapevine.class);
                         GrapevineHealthIndicator health = context.getBean(GrapevineHealthIndicator.class);
-                        duplicate.awaitMembers(
-                                members -> duplicate.nameConflict().isPresent(), Duration.ofSeconds(10));
+                        await().until(() -> duplicate.nameConflict().isPresent());
                         assertThat(health.health().getStatus()).isEqualTo(Status.DOWN);
                         assertThat(health.health().getDetails().get("error").toString())
                                 .contains(holder.address().toString());
