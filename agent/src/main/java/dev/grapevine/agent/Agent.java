@@ -23,16 +23,18 @@ import java.util.concurrent.CountDownLatch;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** A member for everything on its host: a node, the services of the host, and the ports by which programs ask. */
+/**
+ * The daemon of one host: a cluster node, the host's services with their health checks, and the HTTP and DNS servers.
+ */
 public final class Agent implements AutoCloseable {
     private final Grapevine node;
-    private final List<AutoCloseable> parts = new ArrayList<>(); // closed in this order
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final List<AutoCloseable> resources = new ArrayList<>(); // closed in this order
+    private final CountDownLatch terminated = new CountDownLatch(1);
     private String http = "off";
     private String dns = "off";
     private int dnsPort;
     private @Nullable LocalServices services;
-    private List<String> fromFile = List.of(); // ids of services that the settings name
+    private List<String> configuredServiceIds = List.of(); // ids of the services in the configuration file
 
     private Agent(Grapevine node) {
         this.node = node;
@@ -41,42 +43,42 @@ public final class Agent implements AutoCloseable {
     /**
      * Starts an agent.
      *
-     * @throws IllegalArgumentException with a sentence for the user if a setting is wrong
-     * @throws UncheckedIOException with a sentence for the user if an address or the directory cannot be used
+     * @throws IllegalArgumentException if a setting is invalid
+     * @throws UncheckedIOException if an address or the data directory cannot be used
      */
     public static Agent start(Settings settings) {
         InetSocketAddress http = address(settings, "http.address", 8500);
         InetSocketAddress dns = address(settings, "dns.address", 8600);
-        String token = settings.text("http.token");
-        if (http != null) AuthFilter.checkProtected(http, token, settings.flag("http.open"));
+        String token = settings.getString("http.token");
+        if (http != null) AuthFilter.checkProtected(http, token, settings.getBoolean("http.open"));
         Agent agent = new Agent(node(settings));
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token);
             return agent;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             agent.close();
-            throw new UncheckedIOException(failed.getMessage(), failed);
-        } catch (RuntimeException failed) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        } catch (RuntimeException e) {
             agent.close();
-            throw failed;
+            throw e;
         }
     }
 
     private static Grapevine node(Settings settings) {
-        String name = settings.text("name");
+        String name = settings.getString("name");
         Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
-                .cluster(settings.text("cluster"))
-                .bind(settings.text("bind"))
-                .seeds(settings.list("join").toArray(String[]::new))
+                .cluster(settings.getString("cluster"))
+                .bind(settings.getString("bind"))
+                .seeds(settings.getList("join").toArray(String[]::new))
                 .tags(settings.tags());
-        if (!settings.text("advertise").isEmpty()) builder.advertise(settings.text("advertise"));
-        if (!settings.text("key").isEmpty()) builder.encryptionKey(settings.text("key"));
-        if (settings.flag("in-clear")) builder.allowPlaintext();
-        if (!settings.text("directory").isEmpty()) builder.dataDirectory(Path.of(settings.text("directory")));
+        if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
+        if (!settings.getString("key").isEmpty()) builder.encryptionKey(settings.getString("key"));
+        if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
+        if (!settings.getString("directory").isEmpty()) builder.dataDirectory(Path.of(settings.getString("directory")));
         try {
             return builder.start();
-        } catch (UncheckedIOException failed) {
-            IOException cause = Objects.requireNonNull(failed.getCause());
+        } catch (UncheckedIOException e) {
+            IOException cause = Objects.requireNonNull(e.getCause());
             throw new UncheckedIOException(cause.getMessage(), cause);
         }
     }
@@ -84,21 +86,21 @@ public final class Agent implements AutoCloseable {
     private static String hostName() {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException nameless) {
-            throw new IllegalArgumentException("this host has no name: set --name");
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException("cannot determine the host name: set --name");
         }
     }
 
     private static @Nullable InetSocketAddress address(Settings settings, String name, int port) {
-        String text = settings.text(name);
+        String text = settings.getString(name);
         if (text.isEmpty()) return null;
         Address address = Address.parse(text.replaceFirst("^localhost(?=:|$)", "127.0.0.1"), port);
         if (address == null)
-            throw new IllegalArgumentException(name + " = " + text + " is no address like 127.0.0.1:" + port);
+            throw new IllegalArgumentException(name + " = " + text + " is not an address like 127.0.0.1:" + port);
         try {
             return new InetSocketAddress(InetAddress.getByAddress(address.ip()), address.port());
-        } catch (UnknownHostException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (UnknownHostException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -108,22 +110,22 @@ public final class Agent implements AutoCloseable {
             @Nullable InetSocketAddress dnsAddress,
             @Nullable String token)
             throws IOException {
-        String directory = settings.text("directory");
+        String directory = settings.getString("directory");
         if (!directory.isEmpty()) Files.createDirectories(Path.of(directory));
-        Catalog catalog = new Catalog(node, settings.text("datacenter"), settings.flag("keep-when-cut-off"));
+        Catalog catalog = new Catalog(node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"));
         LocalServices local = new LocalServices(
-                node.services(), settings.flag("checks.scripts"), directory.isEmpty() ? null : Path.of(directory));
-        parts.add(local);
+                node.services(), settings.getBoolean("checks.scripts"), directory.isEmpty() ? null : Path.of(directory));
+        resources.add(local);
         services = local;
         reload(settings);
-        local.withdrawOthers(node.name());
+        local.removeStale(node.name());
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
-            names.addAll(settings.list("http.names"));
+            names.addAll(settings.getList("http.names"));
             Events events = new Events(catalog);
             SSLContext tls = tls(settings);
-            ApiServer api = listening(
-                    "http.address = " + settings.text("http.address"),
+            ApiServer api = listen(
+                    "http.address = " + settings.getString("http.address"),
                     () -> new ApiServer(
                             httpAddress,
                             tls,
@@ -135,70 +137,70 @@ public final class Agent implements AutoCloseable {
                             events,
                             new NodeApi(catalog),
                             new Dashboard()));
-            parts.add(api);
+            resources.add(api);
             http = api.address();
         }
         if (dnsAddress != null) {
-            DnsServer server = listening(
-                    "dns.address = " + settings.text("dns.address"),
-                    () -> new DnsServer(dnsAddress, new DnsNames(catalog, settings.number("dns.ttl"))));
-            parts.add(server);
+            DnsServer server = listen(
+                    "dns.address = " + settings.getString("dns.address"),
+                    () -> new DnsServer(dnsAddress, new DnsResolver(catalog, settings.getLong("dns.ttl"))));
+            resources.add(server);
             dnsPort = server.port();
             dns = dnsAddress.getAddress().getHostAddress() + ":" + dnsPort;
         }
     }
 
     private static @Nullable SSLContext tls(Settings settings) {
-        String certificate = settings.text("http.certificate");
-        String key = settings.text("http.private-key");
+        String certificate = settings.getString("http.certificate");
+        String key = settings.getString("http.private-key");
         if (certificate.isEmpty() && key.isEmpty()) return null;
         return ReloadingKeyStore.context(Path.of(certificate), Path.of(key));
     }
 
     @FunctionalInterface
-    private interface Opening<T> {
+    private interface ServerFactory<T> {
         T open() throws IOException;
     }
 
-    private static <T> T listening(String setting, Opening<T> opening) throws IOException {
+    private static <T> T listen(String setting, ServerFactory<T> factory) throws IOException {
         try {
-            return opening.open();
-        } catch (java.net.BindException taken) {
-            throw new IOException(setting + " cannot be used: " + taken.getMessage(), taken);
+            return factory.open();
+        } catch (java.net.BindException e) {
+            throw new IOException(setting + " cannot be used: " + e.getMessage(), e);
         }
     }
 
     /**
-     * Applies the tags and services of new settings; all others hold from the next start on.
+     * Applies the tags and services of new settings. All other settings need a restart.
      *
-     * @throws IllegalArgumentException if a service or tag is wrong; then nothing changes
+     * @throws IllegalArgumentException if a service or tag is invalid, in which case nothing changes
      */
     public synchronized void reload(Settings settings) {
         LocalServices local = Objects.requireNonNull(services);
         try {
-            List<Registration> wanted = settings.services();
-            List<String> ids = wanted.stream().map(Registration::serviceId).toList();
+            List<Registration> configured = settings.services();
+            List<String> ids = configured.stream().map(Registration::serviceId).toList();
             if (ids.stream().distinct().count() < ids.size())
-                throw new HttpException(400, "two have the same ID, which is the Name unless you set it: " + ids);
-            for (Registration each : wanted) local.check(each);
-            node.setTags(settings.tags()); // the last step that may find a fault
-            for (String gone : fromFile) if (!ids.contains(gone)) local.deregister(gone);
-            fromFile = ids;
-            for (Registration each : wanted) local.register(each, false);
-        } catch (HttpException wrong) {
-            throw new IllegalArgumentException("services: " + wrong.getMessage(), wrong);
+                throw new HttpException(400, "duplicate ID (it defaults to the Name): " + ids);
+            for (Registration registration : configured) local.validate(registration);
+            node.setTags(settings.tags()); // the last step that can reject its input
+            for (String previousId : configuredServiceIds) if (!ids.contains(previousId)) local.deregister(previousId);
+            configuredServiceIds = ids;
+            for (Registration registration : configured) local.register(registration, false);
+        } catch (HttpException e) {
+            throw new IllegalArgumentException("services: " + e.getMessage(), e);
         }
     }
 
-    /** Where an agent listens; {@code --json} prints this once it does. */
-    public record Started(String name, String address, String http, String dns) {
-        public String sentence() {
+    /** The addresses that an agent listens on; the output of {@code --json}. */
+    public record Addresses(String name, String address, String http, String dns) {
+        public String summary() {
             return name + " is member " + address + ", HTTP " + http + ", DNS " + dns;
         }
     }
 
-    public Started started() {
-        return new Started(node.name(), node.address().toString(), http, dns);
+    public Addresses addresses() {
+        return new Addresses(node.name(), node.address().toString(), http, dns);
     }
 
     Grapevine node() {
@@ -215,19 +217,19 @@ public final class Agent implements AutoCloseable {
 
     /** Blocks until the agent is closed. */
     public void awaitTermination() throws InterruptedException {
-        ended.await();
+        terminated.await();
     }
 
     @Override
     public synchronized void close() {
-        for (AutoCloseable part : parts)
+        for (AutoCloseable resource : resources)
             try {
-                part.close();
-            } catch (Exception failed) {
-                org.slf4j.LoggerFactory.getLogger(Agent.class).warn("{} did not close", part, failed);
+                resource.close();
+            } catch (Exception e) {
+                org.slf4j.LoggerFactory.getLogger(Agent.class).warn("failed to close {}", resource, e);
             }
-        parts.clear();
+        resources.clear();
         node.close();
-        ended.countDown();
+        terminated.countDown();
     }
 }

@@ -53,7 +53,7 @@ final class Catalog {
 
     final Grapevine node;
     final String datacenter;
-    final Changes changes = new Changes();
+    final BlockingQueryIndex changes = new BlockingQueryIndex();
     private static final Duration CATCH_UP = Duration.ofSeconds(5);
 
     private volatile boolean ready;
@@ -70,13 +70,13 @@ final class Catalog {
         this.keeps = keeps;
         node.listen(this::happened);
         node.services().listen(service -> {
-            changes.changed(service);
-            changes.changed(CHECKS);
-            if (hasOtherTags(service)) changes.changed(SERVICES);
+            changes.markChanged(service);
+            changes.markChanged(CHECKS);
+            if (hasOtherTags(service)) changes.markChanged(SERVICES);
         });
         node.onMember(change -> {
-            changes.changed(NODES);
-            changes.changed(CHECKS);
+            changes.markChanged(NODES);
+            changes.markChanged(CHECKS);
         });
         catchUp();
     }
@@ -109,8 +109,8 @@ final class Catalog {
         cutOff = since;
         if (!keeps) return;
         // What this agent says of the others' services is different from now on.
-        for (String service : node.services().names()) changes.changed(service);
-        changes.changed(CHECKS);
+        for (String service : node.services().names()) changes.markChanged(service);
+        changes.markChanged(CHECKS);
     }
 
     /** For how long nobody has answered this agent; null if somebody does. */

@@ -160,7 +160,7 @@ final class ConsulApi implements ApiServer.Part {
             }
             case "maintenance" -> {
                 String reason = request.query("reason");
-                local.maintenance(rest, "true".equals(request.query("enable")), reason == null ? "" : reason);
+                local.setMaintenance(rest, "true".equals(request.query("enable")), reason == null ? "" : reason);
             }
             default -> {
                 for (Service each : local.all())
@@ -185,7 +185,7 @@ final class ConsulApi implements ApiServer.Part {
                 StatusUpdate update = request.json(StatusUpdate.class);
                 local.report(
                         rest,
-                        HealthCheck.health(update.status(), Health.PASSING),
+                        HealthCheck.parseHealth(update.status(), Health.PASSING),
                         update.output() == null ? "" : update.output());
             }
             case "register" -> {

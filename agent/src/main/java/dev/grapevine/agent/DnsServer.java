@@ -24,170 +24,173 @@ import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 
-/** The DNS port of the agent, for datagrams and for connections (RFC 1035, RFC 6891, RFC 7766). */
+/** The agent's DNS server, over UDP and TCP (RFC 1035, RFC 6891, RFC 7766). */
 final class DnsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
-    private static final int USUAL_BYTES = 512; // of an answer without EDNS
-    private static final int MOST_BYTES = 1_232; // which no usual network splits
-    private static final int MOST_CONNECTIONS = 200;
-    private static final int IDLE_MILLIS = 10_000;
+    private static final int DEFAULT_UDP_BYTES = 512; // the limit without EDNS
+    private static final int MAX_UDP_BYTES = 1_232; // avoids IP fragmentation on common networks
+    private static final int MAX_CONNECTIONS = 200;
+    private static final int IDLE_TIMEOUT_MILLIS = 10_000;
 
-    private final DnsNames names;
-    private final DatagramSocket datagrams;
-    private final ServerSocket connections;
-    private final ArrayBlockingQueue<Socket> open = new ArrayBlockingQueue<>(MOST_CONNECTIONS); // the oldest first
-    private final ReplyLimit limit = new ReplyLimit(); // used by the thread for datagrams alone
+    private final DnsResolver resolver;
+    private final DatagramSocket udpSocket;
+    private final ServerSocket tcpListener;
+    private final ArrayBlockingQueue<Socket> openConnections = new ArrayBlockingQueue<>(MAX_CONNECTIONS); // oldest first
+    private final ResponseRateLimiter rateLimiter = new ResponseRateLimiter(); // confined to the UDP thread
 
-    DnsServer(InetSocketAddress address, DnsNames names) throws IOException {
-        this.names = names;
-        Ports ports = Ports.bind(address);
-        datagrams = ports.datagrams();
-        connections = ports.connections();
-        Thread.ofPlatform().daemon().name("dns").start(this::answerDatagrams);
+    DnsServer(InetSocketAddress address, DnsResolver resolver) throws IOException {
+        this.resolver = resolver;
+        Sockets sockets = Sockets.bind(address);
+        udpSocket = sockets.udpSocket();
+        tcpListener = sockets.tcpListener();
+        Thread.ofPlatform().daemon().name("dns").start(this::serveUdp);
         Thread.ofPlatform().daemon().name("dns-connections").start(this::accept);
     }
 
-    /** Both kinds of sockets at one port. */
-    private record Ports(DatagramSocket datagrams, ServerSocket connections) {
-        private static final int TRIES = 20; // of random ports that are free for one kind only
+    /** A UDP and a TCP socket on the same port. */
+    private record Sockets(DatagramSocket udpSocket, ServerSocket tcpListener) {
+        private static final int BIND_ATTEMPTS = 20; // an ephemeral TCP port may be taken for UDP
 
-        static Ports bind(InetSocketAddress address) throws IOException {
+        static Sockets bind(InetSocketAddress address) throws IOException {
             for (int i = 1; ; i++) {
-                ServerSocket connections = new ServerSocket();
+                ServerSocket tcpListener = new ServerSocket();
                 try {
-                    connections.setReuseAddress(true);
-                    connections.bind(address);
-                    return new Ports(
-                            new DatagramSocket(new InetSocketAddress(address.getAddress(), connections.getLocalPort())),
-                            connections);
-                } catch (IOException taken) {
-                    connections.close();
-                    if (address.getPort() != 0 || i == TRIES) throw taken;
+                    tcpListener.setReuseAddress(true);
+                    tcpListener.bind(address);
+                    return new Sockets(
+                            new DatagramSocket(new InetSocketAddress(address.getAddress(), tcpListener.getLocalPort())),
+                            tcpListener);
+                } catch (IOException e) {
+                    tcpListener.close();
+                    if (address.getPort() != 0 || i == BIND_ATTEMPTS) throw e;
                 }
             }
         }
     }
 
     int port() {
-        return datagrams.getLocalPort();
+        return udpSocket.getLocalPort();
     }
 
-    private void answerDatagrams() {
+    private void serveUdp() {
         DatagramPacket packet = new DatagramPacket(new byte[4_096], 4_096);
-        while (!datagrams.isClosed()) {
+        while (!udpSocket.isClosed()) {
             try {
                 packet.setLength(4_096);
-                datagrams.receive(packet);
-                byte[] answer = answer(Arrays.copyOf(packet.getData(), packet.getLength()), false);
-                if (answer.length == 0) continue;
-                answer = limit.limited(packet.getAddress(), packet.getLength(), answer, System.nanoTime());
-                datagrams.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
-            } catch (IOException | RuntimeException failed) {
-                if (!datagrams.isClosed()) LOG.debug("a question by DNS failed: {}", failed.toString());
+                udpSocket.receive(packet);
+                byte[] response = respond(Arrays.copyOf(packet.getData(), packet.getLength()), false);
+                if (response.length == 0) continue;
+                response = rateLimiter.limit(packet.getAddress(), packet.getLength(), response, System.nanoTime());
+                udpSocket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
+            } catch (IOException | RuntimeException e) {
+                if (!udpSocket.isClosed()) LOG.debug("UDP DNS query failed: {}", e.toString());
             }
         }
     }
 
     private void accept() {
-        while (!connections.isClosed()) {
+        while (!tcpListener.isClosed()) {
             try {
-                Socket socket = connections.accept();
-                // Strangers who hold their connections keep nobody out.
-                while (!open.offer(socket)) if (open.poll() instanceof Socket oldest) oldest.close();
-                Thread.ofVirtual().start(() -> serve(socket));
-            } catch (IOException failed) {
-                if (connections.isClosed()) return;
-                LOG.debug("a connection for DNS failed: {}", failed.toString());
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100)); // if no file descriptors are left
+                Socket socket = tcpListener.accept();
+                // Evict the oldest connection, so that idle ones cannot lock clients out.
+                while (!openConnections.offer(socket)) if (openConnections.poll() instanceof Socket oldest) oldest.close();
+                Thread.ofVirtual().start(() -> serveTcp(socket));
+            } catch (IOException e) {
+                if (tcpListener.isClosed()) return;
+                LOG.debug("cannot accept a DNS connection: {}", e.toString());
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100)); // back off, e.g. when out of file descriptors
             }
         }
     }
 
-    private void serve(Socket socket) {
+    private void serveTcp(Socket socket) {
         try (socket) {
-            socket.setSoTimeout(IDLE_MILLIS);
+            socket.setSoTimeout(IDLE_TIMEOUT_MILLIS);
             DataInputStream in = new DataInputStream(socket.getInputStream());
             DataOutputStream out = new DataOutputStream(socket.getOutputStream());
             while (true) {
                 byte[] query = new byte[in.readUnsignedShort()];
                 in.readFully(query);
-                byte[] answer = answer(query, true);
-                if (answer.length == 0) return;
-                byte[] framed = new byte[2 + answer.length];
-                framed[0] = (byte) (answer.length >> 8);
-                framed[1] = (byte) answer.length;
-                System.arraycopy(answer, 0, framed, 2, answer.length);
+                byte[] response = respond(query, true);
+                if (response.length == 0) return;
+                byte[] framed = new byte[2 + response.length];
+                framed[0] = (byte) (response.length >> 8);
+                framed[1] = (byte) response.length;
+                System.arraycopy(response, 0, framed, 2, response.length);
                 out.write(framed);
             }
-        } catch (IOException | RuntimeException over) {
-            LOG.debug("a connection for DNS ends: {}", over.toString());
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("DNS connection closed: {}", e.toString());
         } finally {
-            open.remove(socket);
+            openConnections.remove(socket);
         }
     }
 
-    /** Returns nothing for bytes that cannot be answered. An answer that is too long for a datagram says so. */
-    private byte[] answer(byte[] bytes, boolean stream) throws IOException {
-        if (bytes.length < Header.LENGTH || bytes[2] < 0) return new byte[0]; // too short, or itself an answer
-        Header asked = new Header(bytes);
+    /** Returns the encoded response, truncated to fit UDP unless {@code tcp}; empty if the input must be ignored. */
+    private byte[] respond(byte[] bytes, boolean tcp) throws IOException {
+        if (bytes.length < Header.LENGTH || bytes[2] < 0) return new byte[0]; // too short, or itself a response
+        Header queryHeader = new Header(bytes);
         Message query;
         try {
             query = new Message(bytes);
         } catch (IOException malformed) {
-            query = new Message(); // without a question
+            query = new Message(); // no question, so FORMERR below
         }
-        Message answer = new Message(asked.getID());
-        answer.getHeader().setOpcode(asked.getOpcode());
-        answer.getHeader().setFlag(Flags.QR);
-        if (asked.getFlag(Flags.RD)) answer.getHeader().setFlag(Flags.RD);
+        Message response = new Message(queryHeader.getID());
+        response.getHeader().setOpcode(queryHeader.getOpcode());
+        response.getHeader().setFlag(Flags.QR);
+        if (queryHeader.getFlag(Flags.RD)) response.getHeader().setFlag(Flags.RD);
         Record question = query.getQuestion();
-        if (question != null) answer.addRecord(question, Section.QUESTION);
-        OPTRecord options = query.getOPT();
-        boolean isNewer = options != null && options.getVersion() > 0;
-        if (asked.getOpcode() != Opcode.QUERY) answer.getHeader().setRcode(Rcode.NOTIMP); // an update, for example
+        if (question != null) response.addRecord(question, Section.QUESTION);
+        OPTRecord edns = query.getOPT();
+        boolean unsupportedVersion = edns != null && edns.getVersion() > 0;
+        if (queryHeader.getOpcode() != Opcode.QUERY) response.getHeader().setRcode(Rcode.NOTIMP); // such as a dynamic update
         else if (question == null || query.getSection(Section.QUESTION).size() > 1)
-            answer.getHeader().setRcode(Rcode.FORMERR);
-        else if (!isNewer) answer(question, answer);
-        if (options != null)
-            answer.addRecord(new OPTRecord(MOST_BYTES, isNewer ? Rcode.BADVERS >> 4 : 0, 0), Section.ADDITIONAL);
-        int room = stream
+            response.getHeader().setRcode(Rcode.FORMERR);
+        else if (!unsupportedVersion) respond(question, response);
+        if (edns != null)
+            response.addRecord(new OPTRecord(MAX_UDP_BYTES, unsupportedVersion ? Rcode.BADVERS >> 4 : 0, 0), Section.ADDITIONAL);
+        int maxBytes = tcp
                 ? 0xFFFF
-                : options == null ? USUAL_BYTES : Math.clamp(options.getPayloadSize(), USUAL_BYTES, MOST_BYTES);
-        return fitting(answer, room);
+                : edns == null ? DEFAULT_UDP_BYTES : Math.clamp(edns.getPayloadSize(), DEFAULT_UDP_BYTES, MAX_UDP_BYTES);
+        return truncate(response, maxBytes);
     }
 
-    private void answer(Record question, Message answer) {
+    private void respond(Record question, Message response) {
         try {
-            names.answer(question, answer);
-        } catch (RuntimeException fault) {
-            LOG.warn("the question {} failed", question, fault);
-            answer.getHeader().setRcode(Rcode.SERVFAIL);
+            resolver.resolve(question, response);
+        } catch (RuntimeException e) {
+            LOG.warn("DNS query {} failed", question, e);
+            response.getHeader().setRcode(Rcode.SERVFAIL);
         }
     }
 
-    /** Leaves out what has no room. Some clients never ask again by TCP, so a part is better than nothing. */
-    private static byte[] fitting(Message answer, int room) {
-        byte[] bytes = answer.toWire(0xFFFF);
-        if (bytes.length <= room) return bytes;
-        OPTRecord options = answer.getOPT();
-        answer.removeAllRecords(Section.ADDITIONAL);
-        if (options != null) answer.addRecord(options, Section.ADDITIONAL);
-        bytes = answer.toWire(0xFFFF);
-        List<Record> all = answer.getSection(Section.ANSWER);
-        while (bytes.length > room && !all.isEmpty()) {
-            answer.getHeader().setFlag(Flags.TC);
-            all = all.subList(0, all.size() * room / bytes.length);
-            answer.removeAllRecords(Section.ANSWER);
-            for (Record each : all) answer.addRecord(each, Section.ANSWER);
-            bytes = answer.toWire(0xFFFF);
+    /**
+     * Drops records until the response fits. Some clients never retry over TCP, so a partial answer is better than
+     * none.
+     */
+    private static byte[] truncate(Message response, int maxBytes) {
+        byte[] bytes = response.toWire(0xFFFF);
+        if (bytes.length <= maxBytes) return bytes;
+        OPTRecord edns = response.getOPT();
+        response.removeAllRecords(Section.ADDITIONAL);
+        if (edns != null) response.addRecord(edns, Section.ADDITIONAL);
+        bytes = response.toWire(0xFFFF);
+        List<Record> answers = response.getSection(Section.ANSWER);
+        while (bytes.length > maxBytes && !answers.isEmpty()) {
+            response.getHeader().setFlag(Flags.TC);
+            answers = answers.subList(0, answers.size() * maxBytes / bytes.length);
+            response.removeAllRecords(Section.ANSWER);
+            for (Record record : answers) response.addRecord(record, Section.ANSWER);
+            bytes = response.toWire(0xFFFF);
         }
         return bytes;
     }
 
     @Override
     public void close() throws IOException {
-        datagrams.close();
-        connections.close();
-        for (Socket each : open) each.close();
+        udpSocket.close();
+        tcpListener.close();
+        for (Socket connection : openConnections) connection.close();
     }
 }

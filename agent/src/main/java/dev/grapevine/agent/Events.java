@@ -98,7 +98,7 @@ final class Events implements ApiServer.Part {
             fired.add(shown);
             if (fired.size() > KEPT) fired.remove();
         }
-        catalog.changes.changed(LIST);
+        catalog.changes.markChanged(LIST);
         String payload = event.payload();
         stream.publish(
                 "event",

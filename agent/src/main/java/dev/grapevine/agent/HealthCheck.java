@@ -26,12 +26,12 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A health check of a service on this host. A result counts once it has come as often as the check's thresholds say.
- * Only its caller's thread uses it.
+ * A health check of a local service. Its status changes once a result has repeated as often as the check's thresholds
+ * require. Not thread-safe, except for {@link #run}.
  */
 final class HealthCheck {
-    static final int MOST_OUTPUT = 200; // characters that all members receive
-    private static final long NEW_WORDS_NANOS = 60_000_000_000L; // between reports that differ in their words only
+    static final int MAX_OUTPUT_CHARS = 200; // characters; the output is replicated to all members
+    private static final long OUTPUT_UPDATE_INTERVAL_NANOS = 60_000_000_000L; // between updates that change only the output
 
     /** The outcome of one run. */
     record Result(Health health, String output) {}
@@ -44,25 +44,25 @@ final class HealthCheck {
     private String output;
     private int successes;
     private int failures;
-    private long heardNanos = System.nanoTime(); // for a time to live
+    private long lastUpdateNanos = System.nanoTime(); // of the last TTL update
     private long criticalSinceNanos = System.nanoTime();
-    private long wordsNanos = System.nanoTime() - NEW_WORDS_NANOS;
+    private long outputUpdatedNanos = System.nanoTime() - OUTPUT_UPDATE_INTERVAL_NANOS;
 
-    /** The checks of a service; those without an id are numbered as clients of Consul expect it. */
+    /** Returns the checks of a service. Those without an id are numbered as Consul does. */
     static List<HealthCheck> of(Registration registration) {
         List<CheckSpec> specs = registration.allChecks();
         long numbered = specs.stream()
-                .filter(each -> !CheckSpec.isSet(each.serviceId()))
+                .filter(checkSpec -> !CheckSpec.isSet(checkSpec.serviceId()))
                 .count();
         List<HealthCheck> checks = new ArrayList<>();
-        for (CheckSpec each : specs) {
-            String id = each.ownId();
+        for (CheckSpec checkSpec : specs) {
+            String id = checkSpec.explicitId();
             if (id == null)
                 id = "service:" + registration.serviceId() + (numbered == 1 ? "" : ":" + (checks.size() + 1));
-            String name = CheckSpec.isSet(each.name())
-                    ? String.valueOf(each.name())
+            String name = CheckSpec.isSet(checkSpec.name())
+                    ? String.valueOf(checkSpec.name())
                     : "Service '" + registration.serviceName() + "' check";
-            checks.add(new HealthCheck(id, name, each));
+            checks.add(new HealthCheck(id, name, checkSpec));
         }
         return checks;
     }
@@ -71,51 +71,51 @@ final class HealthCheck {
         this.id = id;
         this.name = name;
         this.spec = spec;
-        this.health = health(spec.status(), Health.CRITICAL);
+        this.health = parseHealth(spec.status(), Health.CRITICAL);
         this.output = spec.notes() == null ? "" : spec.notes();
     }
 
-    static Health health(@Nullable String text, Health otherwise) {
-        if (text == null || text.isEmpty()) return otherwise;
+    static Health parseHealth(@Nullable String text, Health defaultHealth) {
+        if (text == null || text.isEmpty()) return defaultHealth;
         try {
             return Health.valueOf(text.toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException unknown) {
-            throw new HttpException(400, "'" + text + "' is none of passing, warning and critical");
+            throw new HttpException(400, "Status must be passing, warning or critical: '" + text + "'");
         }
     }
 
-    /** The present result as all members see it. */
+    /** Returns the current result, as it is replicated. */
     Check state() {
-        return new Check(id, name, health, output.substring(0, Math.min(MOST_OUTPUT, output.length())));
+        return new Check(id, name, health, output.substring(0, Math.min(MAX_OUTPUT_CHARS, output.length())));
     }
 
-    boolean isTimeToLive() {
+    boolean isTtl() {
         return CheckSpec.isSet(spec.ttl());
     }
 
-    /** How long until the next run or, for a time to live, until it runs out. */
+    /** Returns the interval between runs, or the TTL. */
     Duration interval() {
-        return isTimeToLive() ? Durations.parse(String.valueOf(spec.ttl())) : spec.period();
+        return isTtl() ? spec.ttlDuration() : spec.intervalDuration();
     }
 
-    /** Goes on where the same check of an earlier registration was. */
-    void resume(HealthCheck old) {
-        health = old.health;
-        output = old.output;
-        successes = old.successes;
-        failures = old.failures;
-        criticalSinceNanos = old.criticalSinceNanos;
-        wordsNanos = old.wordsNanos;
+    /** Takes over the state of the same check from an earlier registration. */
+    void resume(HealthCheck previous) {
+        health = previous.health;
+        output = previous.output;
+        successes = previous.successes;
+        failures = previous.failures;
+        criticalSinceNanos = previous.criticalSinceNanos;
+        outputUpdatedNanos = previous.outputUpdatedNanos;
     }
 
-    /** A service reports its own health. */
+    /** Applies a TTL update from the service. */
     void report(Health reported, String note) {
-        heardNanos = System.nanoTime();
+        lastUpdateNanos = System.nanoTime();
         set(reported, note);
     }
 
     /** Applies the result of a run. */
-    void ran(Result result) {
+    void record(Result result) {
         if (result.health() == Health.PASSING) {
             failures = 0;
             if (++successes >= atLeastOne(spec.successBeforePassing())) set(Health.PASSING, result.output());
@@ -133,59 +133,59 @@ final class HealthCheck {
         return number == null ? 1 : Math.max(1, number);
     }
 
-    private void set(Health now, String text) {
-        long time = System.nanoTime();
-        if (now == Health.CRITICAL && health != Health.CRITICAL) criticalSinceNanos = time;
-        // Words may change with every run, and each change goes to all members.
-        if (health != now || now != Health.PASSING && time - wordsNanos >= NEW_WORDS_NANOS) {
+    private void set(Health newHealth, String text) {
+        long nowNanos = System.nanoTime();
+        if (newHealth == Health.CRITICAL && health != Health.CRITICAL) criticalSinceNanos = nowNanos;
+        // The output may differ on every run and each change is gossiped, so rate-limit those changes.
+        if (health != newHealth || newHealth != Health.PASSING && nowNanos - outputUpdatedNanos >= OUTPUT_UPDATE_INTERVAL_NANOS) {
             output = text;
-            wordsNanos = time;
+            outputUpdatedNanos = nowNanos;
         }
-        health = now;
+        health = newHealth;
     }
 
-    /** Whether the service has been critical for so long that its owner wants it removed. */
-    boolean isOver() {
-        Duration most = Durations.parse(spec.deregisterCriticalServiceAfter(), Duration.ZERO);
-        return most.isPositive()
+    /** Returns whether the check has been critical for longer than {@code DeregisterCriticalServiceAfter}. */
+    boolean shouldDeregister() {
+        Duration limit = spec.deregisterAfter();
+        return limit.isPositive()
                 && health == Health.CRITICAL
-                && System.nanoTime() - criticalSinceNanos > most.toNanos();
+                && System.nanoTime() - criticalSinceNanos > limit.toNanos();
     }
 
-    /** Turns critical if the service has not reported in time. */
+    /** Turns critical if the TTL has expired. */
     void expire() {
-        if (System.nanoTime() - heardNanos > interval().toNanos() && health != Health.CRITICAL)
+        if (System.nanoTime() - lastUpdateNanos > interval().toNanos() && health != Health.CRITICAL)
             set(Health.CRITICAL, "TTL expired");
     }
 
-    /** Runs the check and returns its result; may be called on any thread. */
+    /** Runs the check and returns its result. May be called on any thread. */
     Result run() throws InterruptedException {
         try {
-            Duration timeout = spec.limit();
+            Duration timeout = spec.timeoutDuration();
             if (CheckSpec.isSet(spec.http())) return new HttpCheck(spec).run();
-            if (CheckSpec.isSet(spec.tcp())) return tcp(String.valueOf(spec.tcp()), timeout);
-            return script(spec.command(), timeout);
-        } catch (IOException | IllegalArgumentException failed) {
-            return new Result(Health.CRITICAL, sentence(failed));
+            if (CheckSpec.isSet(spec.tcp())) return runTcp(String.valueOf(spec.tcp()), timeout);
+            return runScript(spec.command(), timeout);
+        } catch (IOException | IllegalArgumentException failure) {
+            return new Result(Health.CRITICAL, describe(failure));
         }
     }
 
-    /** The JDK's own messages are often a single word, or a chain of the names of its classes. */
-    private String sentence(Exception failed) {
-        Throwable root = failed;
+    /** Describes a failure. The JDK's own messages are often a single word or a chain of class names. */
+    private String describe(Exception failure) {
+        Throwable root = failure;
         while (root.getCause() != null) root = root.getCause();
-        return switch (failed) {
-            case SocketTimeoutException late ->
-                "no answer after " + spec.limit().toMillis() + " ms";
+        return switch (failure) {
+            case SocketTimeoutException timeout ->
+                "timed out after " + spec.timeoutDuration().toMillis() + " ms";
             case UnknownHostException unknown -> "unknown host " + unknown.getMessage();
-            case ConnectException refused -> "nothing listens there (" + refused.getMessage() + ")";
-            case NumberFormatException noPort -> "the port is no number";
+            case ConnectException refused -> "cannot connect: " + Objects.requireNonNullElse(refused.getMessage(), "Connection refused");
+            case NumberFormatException noPort -> "invalid port";
             case SSLException tls -> "TLS failed: " + root.getMessage();
-            default -> "the check failed: " + Objects.requireNonNullElse(failed.getMessage(), "no reason is known");
+            default -> "check failed: " + Objects.requireNonNullElse(failure.getMessage(), "unknown cause");
         };
     }
 
-    private static Result tcp(String address, Duration timeout) throws IOException {
+    private static Result runTcp(String address, Duration timeout) throws IOException {
         int colon = address.lastIndexOf(':');
         if (colon < 0) return new Result(Health.CRITICAL, address + " has no port");
         String host = address.substring(0, colon).replaceAll("^\\[|]$", "");
@@ -196,7 +196,7 @@ final class HealthCheck {
         }
     }
 
-    private static Result script(List<String> command, Duration timeout) throws IOException, InterruptedException {
+    private static Result runScript(List<String> command, Duration timeout) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
@@ -213,12 +213,12 @@ final class HealthCheck {
             });
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
-                return new Result(Health.CRITICAL, "no end after " + timeout.toMillis() + " ms");
+                return new Result(Health.CRITICAL, "timed out after " + timeout.toMillis() + " ms");
             }
-            // A program that goes on in the background may keep the output open.
-            byte[] start =
+            // A background child process may keep the output open.
+            byte[] head =
                     output.completeOnTimeout(new byte[0], 1, TimeUnit.SECONDS).join();
-            String text = new String(start, StandardCharsets.UTF_8).strip();
+            String text = new String(head, StandardCharsets.UTF_8).strip();
             int code = process.exitValue();
             if (code == 0) return new Result(Health.PASSING, text);
             return new Result(code == 1 ? Health.WARNING : Health.CRITICAL, "exit " + code + ": " + text);

@@ -41,7 +41,7 @@ final class HttpCheck {
 
     /** Made for the first check that needs it. */
     private static final class Unverified {
-        static final SSLSocketFactory SOCKETS = TrustEverybody.context().getSocketFactory();
+        static final SSLSocketFactory SOCKETS = InsecureTrustManager.context().getSocketFactory();
     }
 
     private record Reply(int status, @Nullable String location, String text) {}
@@ -53,7 +53,7 @@ final class HttpCheck {
     HttpCheck(CheckSpec spec) {
         this.spec = spec;
         this.first = URI.create(String.valueOf(spec.http()));
-        this.endNanos = System.nanoTime() + spec.limit().toNanos();
+        this.endNanos = System.nanoTime() + spec.timeoutDuration().toNanos();
     }
 
     /** Follows redirects, but none from HTTPS to HTTP. */
@@ -140,7 +140,7 @@ final class HttpCheck {
             }
             int status = connection.getResponseCode();
             InputStream body = status < 400 ? connection.getInputStream() : connection.getErrorStream();
-            byte[] start = body == null ? new byte[0] : body.readNBytes(HealthCheck.MOST_OUTPUT);
+            byte[] start = body == null ? new byte[0] : body.readNBytes(HealthCheck.MAX_OUTPUT_CHARS);
             return new Reply(status, connection.getHeaderField("Location"), new String(start, StandardCharsets.UTF_8));
         } finally {
             connection.disconnect();

@@ -35,8 +35,8 @@ final class KeyValues implements ApiServer.Part {
         this.catalog = catalog;
         this.map = catalog.node.state().lwwMap("kv");
         map.listen("", change -> {
-            catalog.changes.changed(ALL);
-            catalog.changes.changed(thing(change.key()));
+            catalog.changes.markChanged(ALL);
+            catalog.changes.markChanged(thing(change.key()));
         });
     }
 

@@ -32,24 +32,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The services of this host. Runs their checks, tells all members when a result changes, and remembers the services for
- * the next start.
+ * The services of this host. Runs their checks, publishes changed results to the cluster, and persists the
+ * registrations.
  */
 final class LocalServices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final String MAINTENANCE = "_service_maintenance:";
-    private static final int MOST = 10_000;
-    private static final int MOST_RUNS = 100; // of checks at the same moment
+    private static final int MAX_SERVICES = 10_000;
+    private static final int MAX_CONCURRENT_CHECKS = 100;
 
-    /** A service as the file keeps it, with the last results of its checks. */
-    record Saved(Registration registration, @Nullable Check maintenance, List<Check> checks) {}
+    /**
+     * A service as stored in {@code services.json}, with the last results of its checks. The component names are the
+     * file's keys.
+     */
+    record StoredService(Registration registration, @Nullable Check maintenance, List<Check> checks) {}
 
-    private static final class Local {
+    private static final class LocalService {
         final Registration registration;
-        final boolean kept; // for the next start; false if the settings name the service
+        final boolean persistent; // false if the service comes from the configuration file
         final Service service;
         final List<HealthCheck> checks;
-        final List<ScheduledFuture<?>> runs = new ArrayList<>();
+        final List<ScheduledFuture<?>> scheduledRuns = new ArrayList<>();
 
         @Nullable
         Check maintenance;
@@ -57,166 +60,174 @@ final class LocalServices implements AutoCloseable {
         @Nullable
         Service published;
 
-        Local(Registration registration, boolean kept) {
+        LocalService(Registration registration, boolean persistent) {
             this.registration = registration;
-            this.kept = kept;
+            this.persistent = persistent;
             this.service = registration.service();
             this.checks = HealthCheck.of(registration);
         }
 
-        Service described() {
-            Service described = service;
-            for (HealthCheck each : checks) described = described.with(each.state());
-            return maintenance == null ? described : described.with(maintenance);
+        Service withCheckResults() {
+            Service result = service;
+            for (HealthCheck check : checks) result = result.with(check.state());
+            return maintenance == null ? result : result.with(maintenance);
         }
 
-        Saved saved() {
-            return new Saved(
+        StoredService toStored() {
+            return new StoredService(
                     registration,
                     maintenance,
                     checks.stream().map(HealthCheck::state).toList());
         }
     }
 
-    private final ServiceRegistry services;
-    private final boolean scripts;
+    private final ServiceRegistry registry;
+    private final boolean allowScripts;
     private final @Nullable Path file;
-    private final SortedMap<String, Local> all = new TreeMap<>(); // by id; guarded by this
-    private boolean storing; // guarded by this
-    private final ScheduledThreadPoolExecutor clock = new ScheduledThreadPoolExecutor(
+    private final SortedMap<String, LocalService> servicesById = new TreeMap<>(); // by id; guarded by this
+    private boolean writeScheduled; // guarded by this
+    private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("checks").factory());
-    // Not virtual: to look up a host name blocks the thread below, of which the HTTP API needs a few.
-    private final ThreadPoolExecutor runners = new ThreadPoolExecutor(
-            MOST_RUNS,
-            MOST_RUNS,
+    // Platform threads: a DNS lookup pins the carrier of a virtual thread, and the HTTP server needs those carriers.
+    private final ThreadPoolExecutor checkExecutor = new ThreadPoolExecutor(
+            MAX_CONCURRENT_CHECKS,
+            MAX_CONCURRENT_CHECKS,
             1,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             Thread.ofPlatform().daemon().name("check-", 0).factory());
 
     /**
-     * @param scripts whether checks may run programs
-     * @param directory where to remember the services; null for nowhere
+     * Restores the persisted services.
+     *
+     * @param allowScripts whether checks may run programs
+     * @param directory the data directory; null to persist nothing
      */
-    LocalServices(ServiceRegistry services, boolean scripts, @Nullable Path directory) throws IOException {
-        this.services = services;
-        this.scripts = scripts;
+    LocalServices(ServiceRegistry registry, boolean allowScripts, @Nullable Path directory) throws IOException {
+        this.registry = registry;
+        this.allowScripts = allowScripts;
         this.file = directory == null ? null : directory.resolve("services.json");
-        clock.setRemoveOnCancelPolicy(true);
-        runners.allowCoreThreadTimeOut(true);
+        scheduler.setRemoveOnCancelPolicy(true);
+        checkExecutor.allowCoreThreadTimeOut(true);
         if (file != null && Files.exists(file)) load(file);
     }
 
-    /** Takes over what is possible: an agent that does not start helps nobody. */
-    private void load(Path from) throws IOException {
-        Duration age = Duration.between(Files.getLastModifiedTime(from).toInstant(), Instant.now());
-        Saved[] saved;
+    /** Loads what it can: a corrupt file or an invalid entry must not prevent the agent from starting. */
+    private void load(Path source) throws IOException {
+        Duration age = Duration.between(Files.getLastModifiedTime(source).toInstant(), Instant.now());
+        StoredService[] stored;
         try {
-            saved = Json.read(Files.readAllBytes(from), Saved[].class);
-        } catch (IllegalArgumentException damaged) {
-            Path aside = from.resolveSibling("services.damaged");
-            Files.move(from, aside, StandardCopyOption.REPLACE_EXISTING);
+            stored = Json.read(Files.readAllBytes(source), StoredService[].class);
+        } catch (IllegalArgumentException e) {
+            Path backup = source.resolveSibling("services.damaged");
+            Files.move(source, backup, StandardCopyOption.REPLACE_EXISTING);
             LOG.warn(
-                    "{} is damaged and now called {}: its services have to register again: {}",
-                    from,
-                    aside,
-                    damaged.getMessage());
+                    "{} is corrupt and was moved to {}; its services must register again: {}",
+                    source,
+                    backup,
+                    e.getMessage());
             return;
         }
-        for (Saved each : saved)
+        for (StoredService entry : stored)
             try {
-                Local local = checked(each.registration(), true);
-                local.maintenance = each.maintenance();
+                LocalService local = create(entry.registration(), true);
+                local.maintenance = entry.maintenance();
                 for (HealthCheck check : local.checks)
-                    for (Check last : each.checks())
-                        if (last.id().equals(check.id) && age.compareTo(check.interval()) < 0)
-                            check.report(last.health(), last.output());
+                    for (Check lastResult : entry.checks())
+                        if (lastResult.id().equals(check.id) && age.compareTo(check.interval()) < 0)
+                            check.report(lastResult.health(), lastResult.output());
                 put(local);
-            } catch (RuntimeException refused) {
-                LOG.warn("a service of the last run is left out: {}", refused.getMessage());
+            } catch (RuntimeException failure) {
+                LOG.warn("skipping a persisted service: {}", failure.getMessage());
             }
     }
 
     /**
-     * Withdraws what the other members remember from the last run of this agent and nobody here offers any more, now
-     * and whenever they mention it. To be called once all services are registered.
+     * Deregisters services that the cluster still attributes to this node from a previous run, now and whenever they
+     * reappear. Call it after all local services are registered.
      */
-    void withdrawOthers(String node) {
-        services.listen(name -> correct(node, name));
-        for (String name : services.names()) correct(node, name);
+    void removeStale(String node) {
+        registry.listen(name -> reconcile(node, name));
+        for (String name : registry.names()) reconcile(node, name);
     }
 
-    private synchronized void correct(String node, String name) {
-        for (ServiceRegistry.Instance each : services.find(name)) {
-            if (!each.node().name().equals(node)) continue;
-            String id = each.service().id();
-            Local local = all.get(id);
-            if (local == null) services.deregister(id);
-            else if (!each.service().equals(local.published)) services.register(local.described());
+    private synchronized void reconcile(String node, String name) {
+        for (ServiceRegistry.Instance instance : registry.find(name)) {
+            if (!instance.node().name().equals(node)) continue;
+            String id = instance.service().id();
+            LocalService local = servicesById.get(id);
+            if (local == null) registry.deregister(id);
+            else if (!instance.service().equals(local.published)) registry.register(local.withCheckResults());
         }
     }
 
     /**
-     * @param kept whether to remember it for the next start
-     * @throws HttpException if the service or a check of it is not possible
+     * Registers or replaces a service.
+     *
+     * @param persistent whether to persist it across restarts
+     * @throws HttpException if the service or one of its checks is invalid
      */
-    synchronized void register(Registration registration, boolean kept) {
-        if (all.size() >= MOST && !all.containsKey(registration.serviceId()))
-            throw new HttpException(429, "this agent has " + MOST + " services and takes no more");
-        Local local = checked(registration, kept);
-        Local before = all.get(local.service.id());
-        if (before != null) {
-            // Who registers again has not become ill by it.
-            for (HealthCheck each : local.checks)
-                for (HealthCheck old : before.checks)
-                    if (old.id.equals(each.id) && old.spec.equals(each.spec)) each.resume(old);
-            local.maintenance = before.maintenance;
+    synchronized void register(Registration registration, boolean persistent) {
+        if (servicesById.size() >= MAX_SERVICES && !servicesById.containsKey(registration.serviceId()))
+            throw new HttpException(429, "this agent has reached its limit of " + MAX_SERVICES + " services");
+        LocalService local = create(registration, persistent);
+        LocalService previous = servicesById.get(local.service.id());
+        if (previous != null) {
+            // Registering again must not reset the status of unchanged checks.
+            for (HealthCheck check : local.checks)
+                for (HealthCheck previousCheck : previous.checks)
+                    if (previousCheck.id.equals(check.id) && previousCheck.spec.equals(check.spec)) check.resume(previousCheck);
+            local.maintenance = previous.maintenance;
         }
         put(local);
-        if (kept || before != null && before.kept) store();
+        if (persistent || previous != null && previous.persistent) scheduleWrite();
     }
 
-    /** @throws HttpException if the service or a check of it is not possible */
-    void check(Registration registration) {
-        checked(registration, false);
+    /**
+     * Validates a registration without applying it.
+     *
+     * @throws HttpException if the service or one of its checks is invalid
+     */
+    void validate(Registration registration) {
+        create(registration, false);
     }
 
-    private Local checked(Registration registration, boolean kept) {
-        Local local = new Local(registration, kept);
-        for (HealthCheck each : local.checks) each.spec.check(scripts);
+    private LocalService create(Registration registration, boolean persistent) {
+        LocalService local = new LocalService(registration, persistent);
+        for (HealthCheck check : local.checks) check.spec.check(allowScripts);
         return local;
     }
 
-    private synchronized void put(Local local) {
-        CompletableFuture<WriteResult> announced = publish(local);
-        if (announced.isCompletedExceptionally())
-            throw new HttpException(400, String.valueOf(announced.exceptionNow().getMessage()));
-        Local before = all.put(local.service.id(), local);
-        if (before != null) before.runs.forEach(run -> run.cancel(false));
-        for (HealthCheck each : local.checks) schedule(local, each);
+    private synchronized void put(LocalService local) {
+        CompletableFuture<WriteResult> write = publish(local);
+        if (write.isCompletedExceptionally())
+            throw new HttpException(400, String.valueOf(write.exceptionNow().getMessage()));
+        LocalService previous = servicesById.put(local.service.id(), local);
+        if (previous != null) previous.scheduledRuns.forEach(run -> run.cancel(false));
+        for (HealthCheck check : local.checks) schedule(local, check);
     }
 
-    private void schedule(Local local, HealthCheck check) {
+    private void schedule(LocalService local, HealthCheck check) {
         long nanos = check.interval().toNanos();
-        // The first run comes soon; later ones of different checks do not meet.
-        long first = check.isTimeToLive()
+        // Run soon, with jitter so that checks do not all fire together.
+        long initialDelay = check.isTtl()
                 ? nanos / 4
                 : ThreadLocalRandom.current().nextLong(Math.min(nanos, 1_000_000_000L));
-        long period = check.isTimeToLive() ? Math.max(nanos / 4, 100_000_000L) : nanos;
-        local.runs.add(clock.scheduleWithFixedDelay(() -> run(local, check), first, period, TimeUnit.NANOSECONDS));
+        long period = check.isTtl() ? Math.max(nanos / 4, 100_000_000L) : nanos;
+        local.scheduledRuns.add(scheduler.scheduleWithFixedDelay(() -> run(local, check), initialDelay, period, TimeUnit.NANOSECONDS));
     }
 
-    private void run(Local local, HealthCheck check) {
-        if (check.isTimeToLive()) {
+    private void run(LocalService local, HealthCheck check) {
+        if (check.isTtl()) {
             apply(local, check, check::expire);
             return;
         }
-        if (!check.running.compareAndSet(false, true)) return; // the last run still waits for its answer
-        runners.execute(() -> {
+        if (!check.running.compareAndSet(false, true)) return; // the previous run is still in progress
+        checkExecutor.execute(() -> {
             try {
                 HealthCheck.Result result = check.run();
-                apply(local, check, () -> check.ran(result));
-            } catch (InterruptedException stop) {
+                apply(local, check, () -> check.record(result));
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } finally {
                 check.running.set(false);
@@ -224,123 +235,123 @@ final class LocalServices implements AutoCloseable {
         });
     }
 
-    private synchronized void apply(Local local, HealthCheck check, Runnable result) {
-        if (all.get(local.service.id()) != local) return; // replaced meanwhile
+    private synchronized void apply(LocalService local, HealthCheck check, Runnable result) {
+        if (servicesById.get(local.service.id()) != local) return; // replaced in the meantime
         result.run();
-        if (check.isOver()) {
-            LOG.info("the service {} was critical for too long and is removed", local.service.id());
+        if (check.shouldDeregister()) {
+            LOG.info("deregistering service {}: critical for too long", local.service.id());
             deregister(local.service.id());
         } else publish(local);
     }
 
-    private CompletableFuture<WriteResult> publish(Local local) {
-        Service now = local.described();
-        if (now.equals(local.published)) return CompletableFuture.completedFuture(null);
-        if (local.published != null && local.published.health() != now.health())
-            LOG.info("the service {} is {}", now.id(), now.health());
-        local.published = now;
-        CompletableFuture<WriteResult> announced = services.register(now);
-        announced.whenComplete((done, refused) -> {
-            if (refused != null) LOG.warn("the service {} cannot be announced: {}", now.id(), refused.toString());
+    private CompletableFuture<WriteResult> publish(LocalService local) {
+        Service current = local.withCheckResults();
+        if (current.equals(local.published)) return CompletableFuture.completedFuture(null);
+        if (local.published != null && local.published.health() != current.health())
+            LOG.info("service {} is {}", current.id(), current.health());
+        local.published = current;
+        CompletableFuture<WriteResult> write = registry.register(current);
+        write.whenComplete((result, failure) -> {
+            if (failure != null) LOG.warn("cannot publish service {}: {}", current.id(), failure.toString());
         });
-        return announced;
+        return write;
     }
 
-    /** Removes a service of this host. Returns false if there is none. */
+    /** Removes a local service. Returns false if there is none with this id. */
     synchronized boolean deregister(String id) {
-        Local gone = all.remove(id);
-        if (gone == null) return false;
-        gone.runs.forEach(run -> run.cancel(false));
-        services.deregister(id);
-        if (gone.kept) store();
+        LocalService removed = servicesById.remove(id);
+        if (removed == null) return false;
+        removed.scheduledRuns.forEach(run -> run.cancel(false));
+        registry.deregister(id);
+        if (removed.persistent) scheduleWrite();
         return true;
     }
 
-    /** A service reports the result of a check with a time to live. */
+    /** Applies an update to a TTL check. */
     synchronized void report(String checkId, Health health, String note) {
-        Local local = withCheck(checkId);
+        LocalService local = serviceOfCheck(checkId);
         for (HealthCheck check : local.checks) {
             if (!check.id.equals(checkId)) continue;
-            if (!check.isTimeToLive())
-                throw new HttpException(400, "the check '" + checkId + "' has no TTL: this agent runs it itself");
+            if (!check.isTtl())
+                throw new HttpException(400, "check '" + checkId + "' is not a TTL check");
             check.report(health, note);
         }
         publish(local);
     }
 
-    private Local withCheck(String id) {
-        for (Local local : all.values()) for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
-        throw new HttpException(404, "there is no check '" + id + "' on this agent");
+    private LocalService serviceOfCheck(String id) {
+        for (LocalService local : servicesById.values()) for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
+        throw new HttpException(404, "unknown check ID: " + id);
     }
 
-    /** Makes a service critical, or ends this. */
-    synchronized void maintenance(String id, boolean on, String reason) {
-        Local local = all.get(id);
-        if (local == null) throw new HttpException(404, "there is no service '" + id + "' on this agent");
+    /** Enables or disables maintenance mode, which makes the service critical. */
+    synchronized void setMaintenance(String id, boolean enable, String reason) {
+        LocalService local = servicesById.get(id);
+        if (local == null) throw new HttpException(404, "unknown service ID: " + id);
         String note = reason.isEmpty() ? "Maintenance mode is enabled for this service" : reason;
-        local.maintenance = on ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
+        local.maintenance = enable ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
         publish(local);
-        store();
+        scheduleWrite();
     }
 
-    /** Adds a check to a service that exists, or replaces the one with the same id. */
+    /** Adds a check to an existing service, or replaces the one with the same id. */
     synchronized void addCheck(CheckSpec spec) {
-        Local local = spec.serviceId() == null ? null : all.get(spec.serviceId());
-        if (local == null) throw new HttpException(400, "a check needs the ServiceID of a service on this agent");
-        String id = spec.ownId();
-        if (id == null) throw new HttpException(400, "a check needs a Name");
+        LocalService local = spec.serviceId() == null ? null : servicesById.get(spec.serviceId());
+        if (local == null) throw new HttpException(400, "ServiceID must name a service on this agent");
+        String id = spec.explicitId();
+        if (id == null) throw new HttpException(400, "the check's Name is missing");
         List<CheckSpec> checks = local.registration.allChecks();
-        checks.removeIf(each -> id.equals(each.ownId()));
+        checks.removeIf(existing -> id.equals(existing.explicitId()));
         checks.add(spec);
-        register(local.registration.with(checks), local.kept);
+        register(local.registration.withChecks(checks), local.persistent);
     }
 
-    /** Removes a check that was added to a service. */
+    /** Removes a check that was added with {@link #addCheck}. */
     synchronized void removeCheck(String id) {
-        Local local = withCheck(id);
+        LocalService local = serviceOfCheck(id);
         List<CheckSpec> checks = local.registration.allChecks();
-        if (!checks.removeIf(each -> id.equals(each.ownId())))
-            throw new HttpException(400, "the check '" + id + "' belongs to its service: register that without it");
-        register(local.registration.with(checks), local.kept);
+        if (!checks.removeIf(existing -> id.equals(existing.explicitId())))
+            throw new HttpException(400, "check '" + id + "' is part of a service definition: register the service again without it");
+        register(local.registration.withChecks(checks), local.persistent);
     }
 
-    /** The services with the results of their checks. */
+    /** Returns the services with the current results of their checks. */
     synchronized Collection<Service> all() {
-        return all.values().stream().map(Local::described).toList();
+        return servicesById.values().stream().map(LocalService::withCheckResults).toList();
     }
 
-    /** Soon, and once for many changes. */
-    private void store() {
-        if (file == null || storing) return;
-        storing = true;
-        clock.schedule(this::storeNow, 100, TimeUnit.MILLISECONDS);
+    /** Schedules a write, which coalesces a burst of changes. */
+    private void scheduleWrite() {
+        if (file == null || writeScheduled) return;
+        writeScheduled = true;
+        scheduler.schedule(this::writeFile, 100, TimeUnit.MILLISECONDS);
     }
 
-    /** A full disk does not end the discovery of services. */
-    private synchronized void storeNow() {
-        storing = false;
+    /** Replaces the file atomically. A failure, such as a full disk, is only logged. */
+    private synchronized void writeFile() {
+        writeScheduled = false;
         if (file == null) return;
         try {
-            Path fresh = Files.createTempFile(file.getParent(), "services", ".new"); // for this user's eyes only
+            Path temporary = Files.createTempFile(file.getParent(), "services", ".new"); // readable by the owner only
             try {
-                byte[] saved = Json.write(all.values().stream()
-                        .filter(local -> local.kept)
-                        .map(Local::saved)
+                byte[] json = Json.write(servicesById.values().stream()
+                        .filter(local -> local.persistent)
+                        .map(LocalService::toStored)
                         .toList());
-                Files.write(fresh, saved, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
-                Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+                Files.write(temporary, json, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
+                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             } finally {
-                Files.deleteIfExists(fresh);
+                Files.deleteIfExists(temporary);
             }
-        } catch (IOException failed) {
-            LOG.warn("the services cannot be kept for the next start: {}", failed.toString());
+        } catch (IOException e) {
+            LOG.warn("cannot persist the services: {}", e.toString());
         }
     }
 
     @Override
     public synchronized void close() {
-        clock.shutdownNow();
-        runners.shutdownNow();
-        storeNow(); // with the last results
+        scheduler.shutdownNow();
+        checkExecutor.shutdownNow();
+        writeFile(); // includes the latest check results
     }
 }

@@ -13,8 +13,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service as a client registers it, or as a file describes it, with Consul's names: {@code ServiceID} or {@code
- * service_id}. Most fields may be missing.
+ * A service definition from a client or the configuration file, with Consul's field names. Most fields are optional.
  */
 record Registration(
         @Nullable String id,
@@ -26,10 +25,10 @@ record Registration(
         @Nullable Weights weights,
         @Nullable CheckSpec check,
         @Nullable List<CheckSpec> checks) {
-    /** How many clients an instance takes, by its health. */
+    /** The instance's weight in DNS SRV records, by its health. */
     record Weights(@Nullable Integer passing, @Nullable Integer warning) {}
 
-    /** A health check to run: exactly one of {@code http}, {@code tcp}, {@code args} and {@code ttl} is set. */
+    /** A check definition. Exactly one of {@code http}, {@code tcp}, {@code args} and {@code ttl} is set. */
     record CheckSpec(
             @Nullable String checkId,
             @Nullable String id,
@@ -60,45 +59,49 @@ record Registration(
             @Nullable String dockerContainerId,
             @Nullable String aliasService,
             @Nullable String aliasNode) {
-        private static final Duration SHORTEST = Duration.ofSeconds(1);
-        private static final Duration USUAL_LIMIT = Duration.ofSeconds(10);
-        private static final Duration LONGEST = Duration.ofHours(1);
+        private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
+        private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+        private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
         boolean isEmpty() {
-            return http == null && tcp == null && ttl == null && command().isEmpty() && others() == null;
+            return http == null && tcp == null && ttl == null && command().isEmpty() && unsupportedTarget() == null;
         }
 
-        private @Nullable String others() {
-            for (String each : new String[] {grpc, udp, h2ping, osService, dockerContainerId, aliasService, aliasNode})
-                if (each != null && !each.isEmpty()) return each;
+        private @Nullable String unsupportedTarget() {
+            for (String target : new String[] {grpc, udp, h2ping, osService, dockerContainerId, aliasService, aliasNode})
+                if (target != null && !target.isEmpty()) return target;
             return null;
         }
 
-        /** The id by which the check was given or added to its service; null if it is one of the service's own. */
+        /** Returns the id that the client chose or that derives from the name; null if the check is to be numbered. */
         @Nullable
-        String ownId() {
+        String explicitId() {
             if (isSet(checkId)) return checkId;
             if (isSet(id)) return id;
             return isSet(serviceId) && isSet(name) ? name : null;
         }
 
-        /** @throws HttpException if this agent cannot run the check */
-        void check(boolean scripts) {
-            if (others() != null)
-                throw new HttpException(400, "this agent runs checks by HTTP, TCP, script and TTL, and no others");
+        /**
+         * Validates this definition.
+         *
+         * @throws HttpException if this agent cannot or may not run the check
+         */
+        void check(boolean allowScripts) {
+            if (unsupportedTarget() != null)
+                throw new HttpException(400, "unsupported check type: only HTTP, TCP, script and TTL checks are supported");
             int kinds = (isSet(http) ? 1 : 0)
                     + (isSet(tcp) ? 1 : 0)
                     + (isSet(ttl) ? 1 : 0)
                     + (command().isEmpty() ? 0 : 1);
-            if (kinds != 1) throw new HttpException(400, "a check has one of HTTP, TCP, Args and TTL, not " + kinds);
-            if (!command().isEmpty() && !scripts)
+            if (kinds != 1) throw new HttpException(400, "a check needs exactly one of HTTP, TCP, Args and TTL, but has " + kinds);
+            if (!command().isEmpty() && !allowScripts)
                 throw new HttpException(
-                        403, "this agent runs no scripts: its owner can allow them with checks.scripts = true");
-            if (!isSet(ttl)) period();
-            else if (!Durations.parse(String.valueOf(ttl)).isPositive())
-                throw new HttpException(400, "the TTL '" + ttl + "' is over at once");
-            limit();
-            Durations.parse(deregisterCriticalServiceAfter, Duration.ZERO);
+                        403, "script checks are disabled: set checks.scripts = true");
+            if (!isSet(ttl)) intervalDuration();
+            else if (!ttlDuration().isPositive())
+                throw new HttpException(400, "TTL must be positive: " + ttl);
+            timeoutDuration();
+            deregisterAfter();
         }
 
         List<String> command() {
@@ -106,25 +109,25 @@ record Registration(
             return isSet(script) ? List.of("/bin/sh", "-c", String.valueOf(script)) : List.of();
         }
 
-        Duration period() {
-            if (!isSet(interval)) throw new HttpException(400, "a check by HTTP, TCP or script needs an Interval");
-            Duration time = Durations.parse(String.valueOf(interval));
-            return time.compareTo(SHORTEST) < 0 ? SHORTEST : time;
+        Duration intervalDuration() {
+            if (!isSet(interval)) throw new HttpException(400, "an HTTP, TCP or script check needs an Interval");
+            Duration parsed = parse("Interval", interval);
+            return parsed.compareTo(MIN_INTERVAL) < 0 ? MIN_INTERVAL : parsed;
         }
 
-        /** How long a run may take. */
-        Duration limit() {
-            Duration time = Durations.parse(timeout, USUAL_LIMIT);
-            return !time.isPositive() ? USUAL_LIMIT : time.compareTo(LONGEST) > 0 ? LONGEST : time;
+        /** Returns the timeout of one run. */
+        Duration timeoutDuration() {
+            Duration parsed = parse("Timeout", timeout);
+            return !parsed.isPositive() ? DEFAULT_TIMEOUT : parsed.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : parsed;
         }
 
-        static boolean isSet(@Nullable String text) {
+        Duration ttlDuration() { return parse("TTL", ttl); } Duration deregisterAfter() { return parse("DeregisterCriticalServiceAfter", deregisterCriticalServiceAfter); } /** Parses a duration field; returns zero if it is not set. */ private static Duration parse(String field, @Nullable String text) { if (text == null || text.isEmpty()) return Duration.ZERO; try { return Duration.ofNanos(dev.grapevine.core.GoDuration.parse(text)); } catch (IllegalArgumentException e) { throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + text + "'"); } } static boolean isSet(@Nullable String text) {
             return text != null && !text.isEmpty();
         }
     }
 
     String serviceName() {
-        if (!CheckSpec.isSet(name)) throw new HttpException(400, "a service needs a Name");
+        if (!CheckSpec.isSet(name)) throw new HttpException(400, "the service's Name is missing");
         return String.valueOf(name);
     }
 
@@ -132,7 +135,7 @@ record Registration(
         return CheckSpec.isSet(id) ? String.valueOf(id) : serviceName();
     }
 
-    /** All checks; clients send empty ones for what they leave out. */
+    /** Returns all checks, except the empty ones that some clients send as placeholders. */
     List<CheckSpec> allChecks() {
         List<CheckSpec> all = new ArrayList<>();
         if (check != null) all.add(check);
@@ -141,21 +144,21 @@ record Registration(
         return all;
     }
 
-    /** The same with other checks. */
-    Registration with(List<CheckSpec> others) {
-        return new Registration(id, name, tags, address, port, meta, weights, null, others);
+    /** Returns a copy with different checks. */
+    Registration withChecks(List<CheckSpec> newChecks) {
+        return new Registration(id, name, tags, address, port, meta, weights, null, newChecks);
     }
 
-    /** The shortest time after which a check wants the critical service removed; zero if none does. */
+    /** Returns the shortest {@code DeregisterCriticalServiceAfter} of any check; zero if none sets it. */
     private Duration expiry() {
         return allChecks().stream()
-                .map(each -> Durations.parse(each.deregisterCriticalServiceAfter(), Duration.ZERO))
+                .map(CheckSpec::deregisterAfter)
                 .filter(Duration::isPositive)
                 .min(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
     }
 
-    /** The service without its checks. */
+    /** Returns the service without its checks. */
     Service service() {
         Map<String, String> metadata = new HashMap<>(meta == null ? Map.of() : meta);
         metadata.values().removeIf(Objects::isNull);
@@ -168,8 +171,8 @@ record Registration(
                     .metadata(metadata)
                     .expiry(expiry())
                     .weight(weights == null || weights.passing() == null ? 1 : weights.passing());
-        } catch (IllegalArgumentException wrong) {
-            throw new HttpException(400, String.valueOf(wrong.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new HttpException(400, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.LocalServices.Saved;
+import dev.grapevine.agent.LocalServices.StoredService;
 import dev.grapevine.agent.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import java.math.BigInteger;
@@ -68,9 +68,9 @@ class JsonTest {
     @Test
     void agreesWithJacksonsMapper() {
         JsonMapper mapper = JsonMapper.shared();
-        Saved[] saved = {new Saved(read(WEB), null, List.of(new Check("id", "name", Health.WARNING, "\"slow\"\n")))};
-        assertThat(Json.read(mapper.writeValueAsBytes(saved), Saved[].class)).isEqualTo(saved);
-        assertThat(mapper.readValue(Json.write(List.of(saved)), Saved[].class)).isEqualTo(saved);
+        StoredService[] saved = {new StoredService(read(WEB), null, List.of(new Check("id", "name", Health.WARNING, "\"slow\"\n")))};
+        assertThat(Json.read(mapper.writeValueAsBytes(saved), StoredService[].class)).isEqualTo(saved);
+        assertThat(mapper.readValue(Json.write(List.of(saved)), StoredService[].class)).isEqualTo(saved);
         Object plain = Json.object("a", List.of(1, 2L, 0.5, Double.NaN, BigInteger.TEN.pow(19)), "b/", null, "c", true);
         assertThat(Json.write(plain)).isEqualTo(mapper.writeValueAsBytes(plain));
     }

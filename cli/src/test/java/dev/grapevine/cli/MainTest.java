@@ -29,18 +29,18 @@ class MainTest {
     @Test
     void theHelpShowsExamplesAndExitCodes() {
         assertThat(run("--help")).isEqualTo(ExitCode.OK);
-        assertThat(out.toString()).contains("Usage: grapevine", "Examples:", "Exit codes:", "wrong usage");
+        assertThat(out.toString()).contains("Usage: grapevine", "Examples:", "Exit codes:", "usage error");
         assertThat(err.toString()).isEmpty();
     }
 
     @Test
-    void aWrongOptionPrintsOneLineAndExitsWith2() {
+    void anUnknownOptionPrintsOneLineAndExitsWith2() {
         assertThat(run("--no-such-option")).isEqualTo(ExitCode.USAGE);
         assertOneLineOnErrOnly();
     }
 
     @Test
-    void namingNoCommandIsWrongUsage() {
+    void aMissingCommandIsAUsageError() {
         assertThat(run()).isEqualTo(ExitCode.USAGE);
         assertOneLineOnErrOnly();
     }
@@ -49,25 +49,25 @@ class MainTest {
     @CsvSource({
         "inspect serf --version, 0, on Java",
         "agent --version, 0, on Java",
-        "tap --help, 0, Examples:",
+        "inspect --help, 0, Examples:",
         "members --help, 0, 127.0.0.1:7946",
         "inspect serf --addr 127.0.0.1:1 --count 1, 1, nothing listens at 127.0.0.1:1",
         "inspect serf 127.0.0.1:1 --interval 0s, 2, at least 1ms",
         "inspect serf 127.0.0.1:1 --key-file none, 2, cannot read the key file",
-        "inspect redis, 2, name one node",
-        "inspect bitcoin 127.0.0.1 --addr 127.0.0.2, 2, name one node",
+        "inspect redis, 2, exactly one node",
+        "inspect bitcoin 127.0.0.1 --addr 127.0.0.2, 2, exactly one node",
         "sim trace plan --nodes 10 --until 1500ms, 0, n0",
         "sim hunt swarm --seed 5 --seeds 1 --threads 0, 2, --threads must be",
         "replay none --until 2s, 2, none does not exist",
-        "demo broadcast --budget 200KB/s --nodes 1, 2, --nodes must be"
+        "demo --interval 1m30s, 2, --interval must be"
     })
-    void theSameOptionMeansTheSameInEachCommand(String line, int exit, String said) {
+    void theSameOptionMeansTheSameInEachCommand(String line, int exit, String expected) {
         assertThat(run(line.split(" "))).as("%s", err).isEqualTo(exit);
-        assertThat((exit == ExitCode.OK ? out : err).toString()).contains(said);
+        assertThat((exit == ExitCode.OK ? out : err).toString()).contains(expected);
     }
 
     @Test
-    void theAgentTakesItsClusterAndKeyLikeTheCommandsThatAskIt(@TempDir Path folder) throws IOException {
+    void theAgentAcceptsTheSameClusterAndKeyOptionsAsItsClients(@TempDir Path folder) throws IOException {
         Path key = Files.writeString(folder.resolve("key"), "ab".repeat(32));
         assertThat(run("agent", "--cluster=shop", "--key-file=" + key, "--print-config"))
                 .isZero();

@@ -17,21 +17,21 @@ import java.util.concurrent.TimeUnit;
  * Needs Linux, the right to create namespaces, and the program {@code ip}.
  */
 public final class TestNetwork implements AutoCloseable {
-    private static final int MOST_HOSTS = 100;
+    private static final int MAX_HOSTS = 100;
     private static final int GATEWAY = 254;
 
     private final String tag;
     private final String network;
     private final Set<Integer> hosts = new TreeSet<>();
 
-    /** A bridge without hosts. Skips the test if this machine cannot have one. */
+    /** Creates a bridge without hosts. Skips the test if this machine does not allow it. */
     public TestNetwork() {
-        assumeThat(isPossible()).as("network namespaces cannot be had here").isTrue();
+        assumeThat(isPossible()).as("network namespaces are not available").isTrue();
         int number = ThreadLocalRandom.current().nextInt(1, 200 * 250);
         tag = "gv" + number;
         network = "10." + (number / 250 + 50) + "." + (number % 250 + 1) + ".";
         try {
-            // A hardware address of its own: otherwise it changes with every host, and the others do not learn of it.
+            // A fixed MAC address: otherwise it changes with every added host, and ARP caches go stale.
             ip("link", "add", tag, "address", mac(GATEWAY), "type", "bridge", "mcast_snooping", "0");
             ip("addr", "add", gateway() + "/24", "dev", tag);
             ip("link", "set", tag, "up");
@@ -54,29 +54,27 @@ public final class TestNetwork implements AutoCloseable {
         }
     }
 
-    /** The address of the test itself in this network. */
+    /** Returns the address of the test process on this network. */
     public String gateway() {
         return network + GATEWAY;
     }
 
-    /** The address of the n-th host, from 1. */
+    /** Returns the IPv4 address of a host; hosts are numbered from 1. */
     public String address(int host) {
         return network + host;
     }
 
-    /** The IPv6 address of a host. */
     public String address6(int host) {
         return "fd00::" + host;
     }
 
-    /** The name of a host's network namespace. */
     public String namespace(int host) {
         return tag + "h" + host;
     }
 
-    /** The beginning of a command line that runs a program on that host. The first call creates the host. */
+    /** Returns the command prefix that runs a program on a host, creating the host on first use. */
     public List<String> on(int host) throws IOException {
-        plug(host);
+        createHost(host);
         return List.of("ip", "netns", "exec", namespace(host));
     }
 
@@ -84,14 +82,14 @@ public final class TestNetwork implements AutoCloseable {
         return String.format("02:00:00:00:00:%02x", host);
     }
 
-    private void plug(int host) throws IOException {
+    private void createHost(int host) throws IOException {
         if (hosts.contains(host)) return;
-        if (host < 1 || host > MOST_HOSTS) throw new IllegalArgumentException("host " + host);
-        String outside = tag + "v" + host;
+        if (host < 1 || host > MAX_HOSTS) throw new IllegalArgumentException("host " + host);
+        String bridgePort = tag + "v" + host;
         ip("netns", "add", namespace(host));
         hosts.add(host);
-        ip("link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", namespace(host));
-        ip("link", "set", outside, "master", tag, "up");
+        ip("link", "add", bridgePort, "type", "veth", "peer", "name", "eth0", "netns", namespace(host));
+        ip("link", "set", bridgePort, "master", tag, "up");
         inside(host, "link", "set", "lo", "up");
         inside(host, "link", "set", "eth0", "address", mac(host), "up");
         inside(host, "addr", "add", address(host) + "/24", "dev", "eth0");
@@ -99,27 +97,27 @@ public final class TestNetwork implements AutoCloseable {
         inside(host, "route", "add", "224.0.0.0/4", "dev", "eth0");
     }
 
-    /** Drops the packets between the two sides from now on, without an error for the sender. */
+    /** Partitions the network: silently drops all packets between the two sides. */
     public void cut(Collection<Integer> side, Collection<Integer> otherSide) throws IOException {
-        for (int one : side)
-            for (int other : otherSide) {
-                // A neighbour's address that nobody has: the bridge drops the frames.
-                neighbour(one, other, "02:00:00:00:ff:ff");
-                neighbour(other, one, "02:00:00:00:ff:ff");
+        for (int host : side)
+            for (int peer : otherSide) {
+                // Point the ARP entries at an unused MAC address, so that the frames are dropped.
+                neighbour(host, peer, "02:00:00:00:ff:ff");
+                neighbour(peer, host, "02:00:00:00:ff:ff");
             }
     }
 
-    /** Ends a cut. */
+    /** Ends a partition. */
     public void heal(Collection<Integer> side, Collection<Integer> otherSide) throws IOException {
-        for (int one : side)
-            for (int other : otherSide) {
-                neighbour(one, other, mac(other));
-                neighbour(other, one, mac(one));
+        for (int host : side)
+            for (int peer : otherSide) {
+                neighbour(host, peer, mac(peer));
+                neighbour(peer, host, mac(host));
             }
     }
 
-    private void neighbour(int host, int of, String mac) throws IOException {
-        inside(host, "neigh", "replace", address(of), "lladdr", mac, "nud", "permanent", "dev", "eth0");
+    private void neighbour(int host, int peer, String mac) throws IOException {
+        inside(host, "neigh", "replace", address(peer), "lladdr", mac, "nud", "permanent", "dev", "eth0");
     }
 
     private void inside(int host, String... args) throws IOException {
@@ -142,13 +140,13 @@ public final class TestNetwork implements AutoCloseable {
                 .start();
         try {
             return process.waitFor(20, TimeUnit.SECONDS) ? process.exitValue() : -1;
-        } catch (InterruptedException stop) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return -1;
         }
     }
 
-    /** Removes all hosts. The processes on them must have ended. */
+    /** Removes all hosts. Their processes must have exited. */
     @Override
     public void close() throws IOException {
         for (int host : hosts) run("ip", "netns", "del", namespace(host));

@@ -12,65 +12,73 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may ask the HTTP API. Without a token these are programs on this computer; web pages that a browser on it shows
- * may not, whatever name they have given to this address.
+ * Access control for the HTTP API. With a token, every request must present it. Without one, the Host header must name
+ * this host, which defeats DNS rebinding. Cross-site browser requests (CSRF) are always rejected.
  */
 public final class AuthFilter {
     private final @Nullable String token;
-    private final Set<String> names;
+    private final Set<String> hostNames;
 
-    /** @param names under which programs may call this computer, besides its addresses */
-    public AuthFilter(@Nullable String token, Set<String> names) {
+    /**
+     * Creates a filter.
+     *
+     * @param token null to require none
+     * @param hostNames the host names that clients may use, besides IP addresses and {@code localhost}
+     */
+    public AuthFilter(@Nullable String token, Set<String> hostNames) {
         this.token = token;
-        this.names = names;
+        this.hostNames = hostNames;
     }
 
     /**
-     * Refuses a port that strangers could use, unless the user has said that they may.
+     * Rejects a non-loopback address without a token, unless the user has opted in.
      *
-     * @throws IllegalArgumentException with a sentence for the user
+     * @throws IllegalArgumentException naming the settings to change
      */
     public static void checkProtected(InetSocketAddress address, String token, boolean open) {
         if (!address.getAddress().isLoopbackAddress() && token.isEmpty() && !open)
-            throw new IllegalArgumentException("others can reach " + address.getHostString() + ":" + address.getPort()
-                    + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true if everybody there may"
-                    + " use this port");
+            throw new IllegalArgumentException("unauthenticated access to " + address.getHostString() + ":" + address.getPort()
+                    + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true to allow it");
     }
 
-    /** @throws HttpException if the request may not be answered */
+    /**
+     * Authorizes a request.
+     *
+     * @throws HttpException 401 or 403 if it is not allowed
+     */
     void check(HttpExchange exchange) {
         if (token != null) {
             if (!isToken(exchange.getRequestHeaders().getFirst("X-Consul-Token"))
-                    && !isToken(authorized(exchange.getRequestHeaders().getFirst("Authorization")))) {
-                boolean person = exchange.getRequestURI().getPath().equals("/");
-                if (person) exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Grapevine\"");
+                    && !isToken(credential(exchange.getRequestHeaders().getFirst("Authorization")))) {
+                boolean dashboard = exchange.getRequestURI().getPath().equals("/");
+                if (dashboard) exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Grapevine\"");
                 throw new HttpException(
-                        person ? 401 : 403,
-                        "this port wants its token, as X-Consul-Token, Authorization: Bearer, or a browser's password");
+                        dashboard ? 401 : 403,
+                        "missing or invalid token: send it as X-Consul-Token, a bearer token or the basic auth password");
             }
         } else {
             String host = host(exchange.getRequestHeaders().getFirst("Host"));
-            if (!isOurs(host))
+            if (!isAllowedHost(host))
                 throw new HttpException(
-                        403, "the name '" + host + "' is unknown here: ask by address, or add it to http.names");
+                        403, "unknown host '" + host + "': use an IP address, or add it to http.names");
         }
         String origin = exchange.getRequestHeaders().getFirst("Origin");
         String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
-        boolean foreign = origin != null
+        boolean crossSite = origin != null
                 ? !origin.equals((exchange instanceof HttpsExchange ? "https://" : "http://")
                         + exchange.getRequestHeaders().getFirst("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
-        if (foreign) throw new HttpException(403, "pages of other sites may not use this port");
+        if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }
 
-    private boolean isToken(@Nullable String given) {
-        return given != null
+    private boolean isToken(@Nullable String candidate) {
+        return candidate != null
                 && token != null
                 && MessageDigest.isEqual(
-                        given.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
+                        candidate.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static @Nullable String authorized(@Nullable String header) {
+    private static @Nullable String credential(@Nullable String header) {
         if (header == null) return null;
         if (header.startsWith("Bearer ")) return header.substring(7);
         if (!header.startsWith("Basic ")) return null;
@@ -89,19 +97,19 @@ public final class AuthFilter {
         return colon < 0 ? header : header.substring(0, colon);
     }
 
-    private boolean isOurs(String host) {
-        return host.isEmpty() // HTTP/1.0, which no browser speaks
+    private boolean isAllowedHost(String host) {
+        return host.isEmpty() // HTTP/1.0, which browsers do not use
                 || host.equalsIgnoreCase("localhost")
                 || host.startsWith("[") && host.endsWith("]")
                 || host.matches("[0-9.]+")
-                || names.stream().anyMatch(host::equalsIgnoreCase);
+                || hostNames.stream().anyMatch(host::equalsIgnoreCase);
     }
 
-    /** The name of this computer, if it has one. */
+    /** Returns this host's name, if it has one. */
     public static Set<String> localHostNames() {
         try {
             return Set.of(InetAddress.getLocalHost().getHostName());
-        } catch (UnknownHostException nameless) {
+        } catch (UnknownHostException e) {
             return Set.of();
         }
     }

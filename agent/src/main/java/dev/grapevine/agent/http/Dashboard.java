@@ -10,20 +10,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The page for a browser, which needs no other host, and the description of the API that it reads. */
+/** The dashboard, which loads nothing from other hosts, and the OpenAPI description of the endpoints that it reads. */
 public final class Dashboard implements ApiServer.Part {
-    private static final String FOLDER = "/dev/grapevine/agent/http/";
+    private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
-    private static final String PAGE = FOLDER + "index.html";
+    private static final String PAGE = DIRECTORY + "index.html";
 
     /** The resource at a path; null if there is none. */
     private static @Nullable String resource(String path) {
         return switch (path) {
             case "", "ui", "ui/" -> PAGE; // Consul has its own at ui
-            case "v1/openapi.json" -> FOLDER + "openapi.json";
-            case "ui/theme.css" -> FOLDER + "theme.css";
-            case "ui/page.css" -> FOLDER + "page.css";
-            case "ui/page.js" -> FOLDER + "page.js";
+            case "v1/openapi.json" -> DIRECTORY + "openapi.json";
+            case "ui/theme.css" -> DIRECTORY + "theme.css";
+            case "ui/page.css" -> DIRECTORY + "page.css";
+            case "ui/page.js" -> DIRECTORY + "page.js";
             case "ui/uplot.css" -> UPLOT + "uPlot.min.css";
             case "ui/uplot.js" -> UPLOT + "uPlot.iife.min.js";
             default -> null;
@@ -44,19 +44,19 @@ public final class Dashboard implements ApiServer.Part {
     }
 
     /**
-     * The page as one file that needs no server.
+     * Returns the dashboard as a single file that needs no server.
      *
-     * @param answers what the page would ask for, by the path below {@code /v1/}
+     * @param responses the responses that it would fetch, by path below {@code /v1/}
      */
-    public static String standalone(Map<String, ?> answers) {
+    public static String standalone(Map<String, ?> responses) {
         String page = Pattern.compile("<link rel=\"stylesheet\" href=\"/(.*)\">|(<script.*) src=\"/(.*)\"></script>")
                 .matcher(read(PAGE))
                 .replaceAll(tag -> Matcher.quoteReplacement(
                         tag.group(1) != null
                                 ? "<style>" + text(tag.group(1)) + "</style>"
                                 : tag.group(2) + ">" + text(tag.group(3)) + "</script>"));
-        // Members choose their names and tags, and none of these may end the element.
-        String data = Json.text(answers).replace("<", "\\u003c");
+        // Names and tags are untrusted and must not close the script element.
+        String data = Json.text(responses).replace("<", "\\u003c");
         return page.replace("</main>", "</main>\n<script id=\"saved\" type=\"application/json\">" + data + "</script>");
     }
 

@@ -84,7 +84,7 @@ public final class AgentCommand implements Callable<Integer> {
         Agent agent = output.validated(() -> Agent.start(settings));
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         Signals.on("HUP", () -> reload(agent, settings, loader));
-        output.print(agent.started(), new Page(agent.started().sentence()));
+        output.print(agent.addresses(), new Page(agent.addresses().summary()));
         agent.awaitTermination();
         return ExitCode.OK;
     }

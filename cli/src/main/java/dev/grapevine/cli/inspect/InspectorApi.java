@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Answers the questions of the agent's page from the last look of a tap. It cannot change anything. */
 final class InspectorApi implements ApiServer.Part {
     private final EventStream events = new EventStream();
-    private volatile @Nullable InspectionSnapshot last;
+    private volatile @Nullable InspectionSnapshot latest;
     private volatile @Nullable String problem;
 
     /**
@@ -54,14 +54,14 @@ final class InspectorApi implements ApiServer.Part {
 
     /** Takes the next look, and tells those that follow the events what is new in it. */
     void update(InspectionSnapshot view) {
-        InspectionSnapshot before = last;
-        last = view;
+        InspectionSnapshot previous = latest;
+        latest = view;
         problem = null;
-        Set<ClusterEvent> told = new HashSet<>(before == null ? List.of() : before.events());
+        Set<ClusterEvent> published = new HashSet<>(previous == null ? List.of() : previous.events());
         Set<String> members = view.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
-        if (before != null) for (MemberInfo each : before.members()) members.add(each.name());
+        if (previous != null) for (MemberInfo each : previous.members()) members.add(each.name());
         for (ClusterEvent each : view.events())
-            if (!told.contains(each)) events.publish(members.contains(each.subject()) ? "member" : "event", each);
+            if (!published.contains(each)) events.publish(members.contains(each.subject()) ? "member" : "event", each);
     }
 
     /** A look has failed. The one before it stays, and the page says that it is old. */
@@ -73,7 +73,7 @@ final class InspectorApi implements ApiServer.Part {
     public @Nullable Response answer(Request request) {
         if (!request.part(0).equals("v1")) return null;
         request.checkReads();
-        InspectionSnapshot view = last;
+        InspectionSnapshot view = latest;
         if (view == null) throw new HttpException(503, "the cluster has not answered yet");
         return switch (request.part(1)) {
             case "state" -> Response.json(state(view, problem));

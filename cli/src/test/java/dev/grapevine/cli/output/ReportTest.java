@@ -24,19 +24,19 @@ class ReportTest {
     Path folder;
 
     @Test
-    void aTableColorsStatesAndLeavesOutEmptyColumns() {
+    void aTableColorsStatusesAndOmitsEmptyColumns() {
         Page page =
                 new Page("").table("Members", List.of("name", "tags", "status"), List.of(List.of("a", "", "failed")));
         assertThat(page.text()).contains("name  status", "a     " + Output.red("failed"));
         assertThat(page.html()).contains("<td class=\"text failed\">", ".failed,");
     }
 
-    private Path report(String... words) {
+    private Path report(String... args) {
         Path page = folder.resolve("page.html");
-        List<String> all = new ArrayList<>(List.of(words));
-        all.addAll(List.of("--report", page.toString()));
+        List<String> commandLine = new ArrayList<>(List.of(args));
+        commandLine.addAll(List.of("--report", page.toString()));
         StringWriter err = new StringWriter();
-        Main.run(new PrintWriter(new StringWriter()), new PrintWriter(err), all.toArray(String[]::new));
+        Main.run(new PrintWriter(new StringWriter()), new PrintWriter(err), commandLine.toArray(String[]::new));
         assertThat(err.toString()).isEmpty();
         return page;
     }
@@ -56,7 +56,7 @@ class ReportTest {
     }
 
     @Test
-    void aPageFetchesNothingAndHoldsItsFiguresInText() throws IOException {
+    void aReportIsSelfContainedAndEscapesItsText() throws IOException {
         for (Path page : List.of(epidemic(), scenario())) {
             String html = Files.readString(page);
             assertThat(html).doesNotContain("<link", "src=", "@import", "url(", "import(", "fetch(");

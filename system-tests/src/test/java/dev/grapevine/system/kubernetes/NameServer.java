@@ -20,7 +20,7 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-/** Answers like the name server of a Kubernetes cluster: a headless service has one A record for each pod. */
+/** A stand-in for the cluster DNS of Kubernetes: a headless service has one A record per pod. */
 final class NameServer implements AutoCloseable {
     private static final int TTL_SECONDS = 5;
     private static final String DOMAIN = ".default.svc.cluster.local.";
@@ -34,7 +34,7 @@ final class NameServer implements AutoCloseable {
     }
 
     void add(String service, String address) throws IOException {
-        services.computeIfAbsent(service, none -> new CopyOnWriteArrayList<>()).add(InetAddress.getByName(address));
+        services.computeIfAbsent(service, name -> new CopyOnWriteArrayList<>()).add(InetAddress.getByName(address));
     }
 
     void remove(String service, String address) throws IOException {
@@ -47,32 +47,32 @@ final class NameServer implements AutoCloseable {
             DatagramPacket packet = new DatagramPacket(buffer, buffer.length);
             try {
                 socket.receive(packet);
-                byte[] answer = answer(new Message(Arrays.copyOf(buffer, packet.getLength())))
+                byte[] response = respond(new Message(Arrays.copyOf(buffer, packet.getLength())))
                         .toWire();
-                socket.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+                socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
             } catch (IOException closed) {
                 if (!socket.isClosed()) throw new AssertionError("the name server failed", closed);
             }
         }
     }
 
-    private Message answer(Message query) {
+    private Message respond(Message query) {
         Record question = query.getQuestion();
         Name name = question.getName();
-        Message answer = new Message(query.getHeader().getID());
-        answer.getHeader().setFlag(Flags.QR);
-        answer.getHeader().setFlag(Flags.AA);
-        answer.addRecord(question, Section.QUESTION);
+        Message response = new Message(query.getHeader().getID());
+        response.getHeader().setFlag(Flags.QR);
+        response.getHeader().setFlag(Flags.AA);
+        response.addRecord(question, Section.QUESTION);
         Collection<InetAddress> addresses = services.entrySet().stream()
                 .filter(service -> (service.getKey() + DOMAIN).equalsIgnoreCase(name.toString()))
                 .findAny()
                 .map(Map.Entry::getValue)
                 .orElse(new CopyOnWriteArrayList<>());
-        if (addresses.isEmpty()) answer.getHeader().setRcode(Rcode.NXDOMAIN);
+        if (addresses.isEmpty()) response.getHeader().setRcode(Rcode.NXDOMAIN);
         else if (question.getType() == Type.A)
             for (InetAddress address : addresses)
-                answer.addRecord(new ARecord(name, DClass.IN, TTL_SECONDS, address), Section.ANSWER);
-        return answer;
+                response.addRecord(new ARecord(name, DClass.IN, TTL_SECONDS, address), Section.ANSWER);
+        return response;
     }
 
     @Override

@@ -4,7 +4,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Status;
 import java.util.stream.Collectors;
 
-/** What runs in a pod: a node with the settings of {@code deploy/kubernetes}, which prints the live members it knows. */
+/**
+ * The process in a pod: a node configured like the Kubernetes example, which prints its live members when they change.
+ */
 final class PodMain {
     private PodMain() {}
 
@@ -16,14 +18,14 @@ final class PodMain {
                 .encryptionKey(System.getenv("GRAPEVINE_KEY"))
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
-        String before = "";
+        String previous = "";
         while (true) {
             String live = node.members().stream()
                     .filter(member -> member.status() == Status.ALIVE)
                     .map(member -> member.name())
                     .collect(Collectors.joining(" "));
-            if (!live.equals(before)) System.out.println("members " + live);
-            before = live;
+            if (!live.equals(previous)) System.out.println("members " + live);
+            previous = live;
             Thread.sleep(50);
         }
     }

@@ -16,38 +16,38 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-class ClusterTextTest {
+class SnapshotRendererTest {
     @Command(name = "show")
     private static final class Show {
         @Mixin
         private Output output = new Output();
     }
 
-    private static String printed(InspectionSnapshot view, String... options) {
+    private static String printed(InspectionSnapshot snapshot, String... options) {
         Show show = new Show();
-        StringWriter shown = new StringWriter();
-        new CommandLine(show).setOut(new PrintWriter(shown)).parseArgs(options);
-        show.output.print(view, SnapshotRenderer.render(view));
-        return shown.toString();
+        StringWriter buffer = new StringWriter();
+        new CommandLine(show).setOut(new PrintWriter(buffer)).parseArgs(options);
+        show.output.print(snapshot, SnapshotRenderer.render(snapshot));
+        return buffer.toString();
     }
 
     @Test
-    void membersOfAnotherClusterHaveNoPowerOverTheTerminal() {
+    void escapeSequencesFromPeersAreSanitized() {
         MemberInfo hostile =
                 new MemberInfo("a\u001b]0;title\u0007b", "10.0.0.1:1", "alive", Map.of("tag", "\u009b2J\u001b[2J"));
-        InspectionSnapshot view =
+        InspectionSnapshot snapshot =
                 new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(hostile), List.of(), List.of(), List.of());
-        assertThat(printed(view)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
-        assertThat(printed(view, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
+        assertThat(printed(snapshot)).contains("a?]0;title?b").doesNotContain("\u001b", "\u009b");
+        assertThat(printed(snapshot, "--json")).contains("\\u009b2J").doesNotContain("\u001b", "\u009b");
     }
 
     @Test
-    void aComplaintHasNoPowerOverTheTerminal() {
+    void escapeSequencesInErrorsAreSanitized() {
         Show show = new Show();
-        StringWriter shown = new StringWriter();
-        new CommandLine(show).setErr(new PrintWriter(shown)).parseArgs();
+        StringWriter buffer = new StringWriter();
+        new CommandLine(show).setErr(new PrintWriter(buffer)).parseArgs();
         show.output.printError("ERR \u001b]0;title\u0007 \u001b[8mhidden");
-        assertThat(shown.toString()).isEqualToIgnoringNewLines("ERR ?]0;title? ?[8mhidden");
+        assertThat(buffer.toString()).isEqualToIgnoringNewLines("ERR ?]0;title? ?[8mhidden");
     }
 
     @Test
@@ -57,31 +57,31 @@ class ClusterTextTest {
                 .toList();
         List<ClusterEvent> events =
                 List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
-        InspectionSnapshot view = new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
-        assertThat(printed(view).lines())
+        InspectionSnapshot snapshot = new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
+        assertThat(printed(snapshot).lines())
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)
                 .hasSize(1);
     }
 
     @Test
-    void eachDoubtedMemberHasARowAsOnThePage() {
+    void eachSuspectedMemberHasARow() {
         List<MemberView> views = List.of(
                 MemberView.of("a", Map.of("c", "failed")),
                 MemberView.of("b", Map.of("c", "suspect")),
                 MemberView.unreachable("c", "refused"));
         assertThat(printed(new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(), views, List.of(), List.of())))
-                .containsPattern("member +for a +for b\\Rc +failed +suspect")
-                .contains("No answer from c: refused");
+                .containsPattern("member +seen by a +seen by b\\Rc +failed +suspect")
+                .contains("No response from c: refused");
     }
 
     @Test
     void eachEventShowsItsEvidence() {
         ClusterEvent failed = new ClusterEvent(
-                "2026-01-01T00:00:00Z", "failed", "b", "a majority gave up b", List.of("a suspected it", "c too"));
-        InspectionSnapshot view =
+                "2026-01-01T00:00:00Z", "failed", "b", "a majority declared b failed", List.of("a suspected it", "c too"));
+        InspectionSnapshot snapshot =
                 new InspectionSnapshot("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
-        assertThat(printed(view))
-                .containsSubsequence("2026-01-01T00:00:00Z", "a majority gave up b", "a suspected it", "c too");
+        assertThat(printed(snapshot))
+                .containsSubsequence("2026-01-01T00:00:00Z", "a majority declared b failed", "a suspected it", "c too");
     }
 }

@@ -15,25 +15,25 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 @Timeout(120)
-class DemoCommandTest {
-    private record Ran(int exit, String out, String err) {}
+class DemoCommandIT {
+    private record Result(int exit, String out, String err) {}
 
-    private static Ran demo(String... options) {
+    private static Result demo(String... options) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         String[] args = new String[options.length + 1];
         args[0] = "demo";
         System.arraycopy(options, 0, args, 1, options.length);
         int exit = Main.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
-        return new Ran(exit, out.toString(), err.toString());
+        return new Result(exit, out.toString(), err.toString());
     }
 
     @ParameterizedTest(name = "{0}, {1} nodes, {2} lost")
     @CsvSource({"push, 6, 0.0", "pull, 6, 0.0", "push-pull, 6, 0.0", "push-pull, 6, 0.2", "push-pull, 1, 0.0"})
     void everyNodeIsInformedAlongATree(String exchange, int nodes, String loss) {
-        Ran ran = demo("--json", "--nodes", "" + nodes, "--exchange", exchange, "--loss", loss, "--interval", "20ms");
-        assertThat(ran.exit()).describedAs(ran.err()).isZero();
-        JsonNode document = JsonMapper.shared().readTree(ran.out());
+        Result result = demo("--json", "--nodes", "" + nodes, "--exchange", exchange, "--loss", loss, "--interval", "20ms");
+        assertThat(result.exit()).describedAs(result.err()).isZero();
+        JsonNode document = JsonMapper.shared().readTree(result.out());
         assertThat(document.propertyNames())
                 .containsExactly(
                         "nodes",
@@ -48,7 +48,7 @@ class DemoCommandTest {
                         "spreadMillis",
                         "periods",
                         "expectedPeriods",
-                        "datagrams",
+                        "udpPackets",
                         "bytes",
                         "payloadsPerDelivery",
                         "deliveries",
@@ -56,7 +56,7 @@ class DemoCommandTest {
         assertThat(document.get("informed").asInt()).isEqualTo(nodes);
         assertThat(document.get("exchange").asString()).isEqualTo(exchange);
         Set<Integer> informed = new HashSet<>();
-        Set<Integer> tellers = new HashSet<>();
+        Set<Integer> senders = new HashSet<>();
         int origins = 0;
         for (JsonNode delivery : document.get("deliveries")) {
             informed.add(delivery.get("node").asInt());
@@ -65,19 +65,19 @@ class DemoCommandTest {
                 assertThat(delivery.get("node").asInt()).isZero();
                 assertThat(delivery.get("hop").asInt()).isZero();
             } else {
-                tellers.add(delivery.get("from").asInt());
+                senders.add(delivery.get("from").asInt());
                 assertThat(delivery.get("hop").asInt()).isPositive();
             }
         }
         assertThat(origins).isEqualTo(1);
-        assertThat(informed).hasSize(nodes).containsAll(tellers);
+        assertThat(informed).hasSize(nodes).containsAll(senders);
     }
 
     @Test
     void aKilledNodeIsReportedDeadWithEvidence() {
-        Ran ran = demo("--json", "--nodes", "6", "--kill", "2", "--interval", "50ms");
-        JsonNode document = JsonMapper.shared().readTree(ran.out());
-        assertThat(ran.exit()).describedAs(ran.out()).isZero();
+        Result result = demo("--json", "--nodes", "6", "--kill", "2", "--interval", "50ms");
+        JsonNode document = JsonMapper.shared().readTree(result.out());
+        assertThat(result.exit()).describedAs(result.out()).isZero();
         assertThat(document.get("informed").asInt()).isEqualTo(4);
         assertThat(document.get("detected").asInt()).isEqualTo(2);
         assertThat(document.get("failures")).hasSize(2);
@@ -89,14 +89,14 @@ class DemoCommandTest {
 
     @Test
     void theTextShowsThePathOfTheRumor() {
-        Ran ran = demo("--nodes", "4", "--message", "hello", "--interval", "20ms");
-        assertThat(ran.exit()).isZero();
-        assertThat(ran.out())
+        Result result = demo("--nodes", "4", "--message", "hello", "--interval", "20ms");
+        assertThat(result.exit()).isZero();
+        assertThat(result.out())
                 .contains(
                         "Node 0 starts the gossip...",
                         "Node 3 received gossip: hello",
                         "All nodes received the gossip!")
-                .contains("theory expects", "Who told whom", "─ node 3")
+                .contains("theory expects", "Propagation tree", "─ node 3")
                 .doesNotContain("\u001b[");
     }
 
@@ -115,9 +115,9 @@ class DemoCommandTest {
         "--nonsense, 1"
     })
     void aBadOptionPrintsOneLineAndExitsWith2(String option, String value) {
-        Ran ran = demo(option, value);
-        assertThat(ran.exit()).isEqualTo(2);
-        assertThat(ran.out()).isEmpty();
-        assertThat(ran.err().strip()).doesNotContain("\n").contains(value.equals("1") ? "" : value);
+        Result result = demo(option, value);
+        assertThat(result.exit()).isEqualTo(2);
+        assertThat(result.out()).isEmpty();
+        assertThat(result.err().strip()).doesNotContain("\n").contains(value.equals("1") ? "" : value);
     }
 }

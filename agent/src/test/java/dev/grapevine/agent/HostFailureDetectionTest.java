@@ -18,17 +18,17 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How soon DNS leaves out a host that has lost its power, and how soon its services are critical. */
-class VanishedHostTest {
+/** Measures how soon DNS omits a host that lost power, and how soon its services become critical. */
+class HostFailureDetectionTest {
     private static final int SEEDS = 50;
 
     @ParameterizedTest(name = "{0} agents")
     @ValueSource(ints = {3, 20})
-    void withinThreeSeconds(int agents) {
-        List<Double> doubted = new ArrayList<>();
+    void aPoweredOffHostIsDetectedWithinThreeSeconds(int agents) {
+        List<Double> suspected = new ArrayList<>();
         List<Double> critical = new ArrayList<>();
         for (int seed = 1; seed <= SEEDS; seed++) {
-            int atMillis = 15_000 + 20 * seed; // another moment of the probe period each time
+            int atMillis = 15_000 + 20 * seed; // a different phase of the probe interval for each seed
             ScenarioRun run = new ScenarioRun(Scenario.read(
                     "plan",
                     seed,
@@ -36,22 +36,22 @@ class VanishedHostTest {
                             "nodes", "" + agents,
                             "duration", "25s",
                             "faults", "[{ kind = power-off, at = " + atMillis + "ms, hosts = 1 }]")));
-            Doubts doubts = new Doubts();
-            run.observe(doubts);
+            FirstSuspicions suspicions = new FirstSuspicions();
+            run.observe(suspicions);
             run.run();
-            for (long nanos : doubts.firstNanos.values()) doubted.add(nanos / 1e9 - atMillis / 1e3);
+            for (long nanos : suspicions.firstNanos.values()) suspected.add(nanos / 1e9 - atMillis / 1e3);
             Arrays.stream(run.detectionSeconds()).forEach(critical::add);
         }
-        assertThat(doubted).hasSize(SEEDS * (agents - 1)).allMatch(seconds -> seconds > 0 && seconds < 3);
+        assertThat(suspected).hasSize(SEEDS * (agents - 1)).allMatch(seconds -> seconds > 0 && seconds < 3);
         Collections.sort(critical);
-        assertThat(critical).hasSameSizeAs(doubted);
+        assertThat(critical).hasSameSizeAs(suspected);
         assertThat(critical.get(critical.size() * 95 / 100))
-                .as("the 95th of 100 of %s", critical)
+                .as("the 95th percentile of %s", critical)
                 .isLessThan(3);
     }
 
-    /** When each agent first holds a member to be suspect or failed. */
-    private static final class Doubts implements Observer {
+    /** Records when each agent first considers a member suspect or failed. */
+    private static final class FirstSuspicions implements Observer {
         final Map<Host, Long> firstNanos = new HashMap<>();
 
         @Override

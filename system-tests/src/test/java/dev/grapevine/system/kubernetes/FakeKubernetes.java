@@ -12,8 +12,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
-/** Plays Kubernetes: runs each pod as a process at an address of its own, and keeps the records of headless services. */
-final class Platform implements AutoCloseable {
+/**
+ * A stand-in for Kubernetes: runs each pod as a process with its own address, and maintains the DNS records of headless
+ * services.
+ */
+final class FakeKubernetes implements AutoCloseable {
     /** A running pod. */
     static final class Pod {
         final String service;
@@ -31,7 +34,7 @@ final class Platform implements AutoCloseable {
             Thread.ofPlatform().daemon().name(name).start(this::read);
         }
 
-        /** Names of the live members that this pod knows, itself included. */
+        /** Returns the names of the live members that this pod knows, including itself. */
         Set<String> members() {
             return members;
         }
@@ -55,25 +58,29 @@ final class Platform implements AutoCloseable {
     }
 
     final TestNetwork network = new TestNetwork();
-    private final NameServer names;
+    private final NameServer nameServer;
     private final Map<String, String> keys; // by service
     private final Map<String, Pod> pods = new TreeMap<>();
     private final List<Path> files = new ArrayList<>();
     private int started;
 
-    /** Kubernetes publishes an address a little after the pod has it. */
+    /** Kubernetes publishes a pod's address with a short delay. */
     private static final long LAG_MILLIS = 500;
 
-    /** @param keys the key of each service's cluster, as in the secret */
-    Platform(Map<String, String> keys) throws IOException {
+    /**
+     * Starts the network and its name server.
+     *
+     * @param keys the encryption key of each service's cluster
+     */
+    FakeKubernetes(Map<String, String> keys) throws IOException {
         this.keys = keys;
-        names = new NameServer(network.gateway());
+        nameServer = new NameServer(network.gateway());
     }
 
-    /** Gives a new pod that address, publishes it and starts the pod. */
+    /** Starts a pod on the given host and publishes its address. */
     Pod start(String service, int host) throws IOException {
         List<String> command = new ArrayList<>(network.on(host));
-        resolver(host);
+        writeResolvConf(host);
         String name = service + "-" + ++started;
         command.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -99,14 +106,14 @@ final class Platform implements AutoCloseable {
     private void publish(Pod pod) {
         try {
             Thread.sleep(LAG_MILLIS);
-            if (pod.process.isAlive()) names.add(pod.service, network.address(pod.host));
+            if (pod.process.isAlive()) nameServer.add(pod.service, network.address(pod.host));
         } catch (InterruptedException | IOException failed) {
             throw new AssertionError(failed);
         }
     }
 
-    /** {@code ip netns exec} shows this file to the host's processes as {@code /etc/resolv.conf}. */
-    private void resolver(int host) throws IOException {
+    /** Writes the file that {@code ip netns exec} mounts as the host's {@code /etc/resolv.conf}. */
+    private void writeResolvConf(int host) throws IOException {
         Path folder = Path.of("/etc/netns", network.namespace(host));
         Path file = folder.resolve("resolv.conf");
         if (Files.exists(file)) return;
@@ -120,15 +127,14 @@ final class Platform implements AutoCloseable {
                 """.formatted(network.gateway()));
     }
 
-    /** Removes a pod from the service's records, ends it as Kubernetes does, and waits until it has ended. */
+    /** Removes a pod from DNS, sends it SIGTERM as Kubernetes does, and waits for it to exit. */
     void stop(Pod pod) throws IOException, InterruptedException {
         pods.remove(pod.name);
-        names.remove(pod.service, network.address(pod.host));
+        nameServer.remove(pod.service, network.address(pod.host));
         pod.process.destroy();
         pod.process.waitFor();
     }
 
-    /** The pods of a service. */
     List<Pod> pods(String service) {
         return pods.values().stream().filter(pod -> pod.service.equals(service)).toList();
     }
@@ -136,7 +142,7 @@ final class Platform implements AutoCloseable {
     @Override
     public void close() throws IOException {
         for (Pod pod : pods.values()) pod.process.destroyForcibly().onExit().join();
-        names.close();
+        nameServer.close();
         network.close();
         for (Path file : files) Files.deleteIfExists(file);
     }

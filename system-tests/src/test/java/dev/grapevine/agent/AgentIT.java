@@ -61,18 +61,18 @@ import org.xbill.DNS.Type;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Three agents on one computer, asked as programs ask them. */
+/** Runs agents in this process and uses them over HTTP and DNS, as clients do. */
 @Timeout(120)
-class AgentTest {
+class AgentIT {
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<Agent> agents = new ArrayList<>();
 
-    private Agent start(String name, Map<String, Object> more) {
+    private Agent start(String name, Map<String, Object> overrides) {
         Map<String, Object> options = new java.util.HashMap<>(Map.of(
                 "name", name, "bind", "127.0.0.1:0", "http.address", "127.0.0.1:0", "dns.address", "127.0.0.1:0"));
         if (!agents.isEmpty())
             options.put("join", List.of("127.0.0.1:" + agents.getFirst().node().port()));
-        options.putAll(more);
+        options.putAll(overrides);
         Agent agent = Agent.start(Settings.of(options, null, Map.of()));
         agents.add(agent);
         return agent;
@@ -92,15 +92,15 @@ class AgentTest {
     }
 
     private void put(Agent agent, String path, String body) throws Exception {
-        HttpResponse<String> answer = http.send(
+        HttpResponse<String> response = http.send(
                 request(agent, path).PUT(BodyPublishers.ofString(body)).build(), BodyHandlers.ofString());
-        assertThat(answer.statusCode()).as(path + ": " + answer.body()).isEqualTo(200);
+        assertThat(response.statusCode()).as(path + ": " + response.body()).isEqualTo(200);
     }
 
-    private String await(Agent agent, String path, String wanted) throws Exception {
+    private String awaitBody(Agent agent, String path, String expected) throws Exception {
         while (true) {
-            HttpResponse<String> answer = get(agent, path);
-            if (answer.body().contains(wanted)) return answer.body();
+            HttpResponse<String> response = get(agent, path);
+            if (response.body().contains(expected)) return response.body();
             Thread.sleep(50);
         }
     }
@@ -109,15 +109,15 @@ class AgentTest {
         while (get(agent, path).body().contains(unwanted)) Thread.sleep(50);
     }
 
-    private static Message ask(Agent agent, String name, int type, boolean stream) throws Exception {
+    private static Message dnsQuery(Agent agent, String name, int type, boolean tcp) throws Exception {
         SimpleResolver resolver =
                 new SimpleResolver(new InetSocketAddress(InetAddress.getLoopbackAddress(), agent.dnsPort()));
-        resolver.setTCP(stream);
+        resolver.setTCP(tcp);
         return resolver.send(Message.newQuery(Record.newRecord(Name.fromString(name), type, DClass.IN)));
     }
 
     @Test
-    void programsFindServicesOfOtherHostsByHttpAndDns() throws Exception {
+    void clientsFindRemoteServicesByHttpAndDns() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
         Agent c = start("c", Map.of());
@@ -126,98 +126,98 @@ class AgentTest {
                 {"ID": "web-1", "Name": "web", "Tags": ["v1"], "Port": 8080, "Check": {"TTL": "60s"}}""");
         put(b, "/v1/agent/service/register", """
                 {"name": "web", "id": "web-2", "port": 8081, "tags": ["v2"], "meta": {"zone": "x"}, "checks": null}""");
-        await(c, instances, "web-1");
-        await(c, instances, "web-2");
+        awaitBody(c, instances, "web-1");
+        awaitBody(c, instances, "web-2");
         assertThat(get(c, instances + "?passing=1").body())
                 .doesNotContain("web-1")
                 .contains("web-2");
         put(a, "/v1/agent/check/pass/service%3Aweb-1", "");
-        await(c, instances + "?passing=true", "web-1");
+        awaitBody(c, instances + "?passing=true", "web-1");
         assertThat(get(c, instances + "?tag=v2&passing=false").body()).doesNotContain("web-1");
         assertThat(get(c, instances + "?filter=Service.Meta.zone%20%3D%3D%20x").body())
                 .doesNotContain("web-1")
                 .contains("web-2");
 
-        Message found = ask(c, "web.service.grapevine.", Type.SRV, false);
+        Message found = dnsQuery(c, "web.service.grapevine.", Type.SRV, false);
         assertThat(found.getSection(Section.ANSWER))
                 .extracting(each -> ((SRVRecord) each).getPort())
                 .containsExactlyInAnyOrder(8080, 8081);
-        assertThat(ask(c, "V2.web.service.consul.", Type.A, true).getSection(Section.ANSWER))
+        assertThat(dnsQuery(c, "V2.web.service.consul.", Type.A, true).getSection(Section.ANSWER))
                 .hasSize(1);
-        assertThat(ask(c, "_web._v1.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
+        assertThat(dnsQuery(c, "_web._v1.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
                 .hasSize(1);
-        assertThat(ask(c, "b.node.consul.", Type.A, false).getSection(Section.ANSWER))
+        assertThat(dnsQuery(c, "b.node.consul.", Type.A, false).getSection(Section.ANSWER))
                 .hasSize(1);
-        assertThat(ask(c, "none.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.NXDOMAIN);
-        assertThat(ask(c, "example.org.", Type.A, false).getRcode()).isEqualTo(Rcode.REFUSED);
+        assertThat(dnsQuery(c, "none.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+        assertThat(dnsQuery(c, "example.org.", Type.A, false).getRcode()).isEqualTo(Rcode.REFUSED);
 
-        // A held question is answered when the host of an instance dies.
+        // A blocking query returns when the host of an instance fails.
         String index = get(c, instances).headers().firstValue("X-Consul-Index").orElseThrow();
-        CompletableFuture<HttpResponse<String>> held = http.sendAsync(
+        CompletableFuture<HttpResponse<String>> blocked = http.sendAsync(
                 request(c, instances + "?passing=1&wait=50s&index=" + index).build(), BodyHandlers.ofString());
         put(c, "/v1/agent/service/register", "{\"Name\": \"other\"}");
-        assertThat(held).as("another service changed").isNotDone();
+        assertThat(blocked).as("another service changed").isNotDone();
         b.node().kill();
-        assertThat(held.get(60, TimeUnit.SECONDS).headers().firstValue("X-Consul-Index"))
+        assertThat(blocked.get(60, TimeUnit.SECONDS).headers().firstValue("X-Consul-Index"))
                 .isNotEqualTo(index);
-        String left = await(c, instances, "\"critical\"");
-        assertThat(left).as("the reason for the verdict").contains("failed");
-        assertThat(ask(c, "web.service.consul.", Type.A, false).getSection(Section.ANSWER))
+        String afterFailure = awaitBody(c, instances, "\"critical\"");
+        assertThat(afterFailure).as("the evidence for the failure").contains("failed");
+        assertThat(dnsQuery(c, "web.service.consul.", Type.A, false).getSection(Section.ANSWER))
                 .hasSize(1);
     }
 
     @Test
-    void servicesAndKeysSurviveARestart(@TempDir Path folder) throws Exception {
-        Agent a = start("a", Map.of("directory", folder.toString()));
+    void servicesAndKeysSurviveARestart(@TempDir Path directory) throws Exception {
+        Agent a = start("a", Map.of("directory", directory.toString()));
         put(a, "/v1/agent/service/register", "{\"Name\": \"db\", \"Port\": 5432, \"Meta\": {\"k\": \"v\"}}");
         put(a, "/v1/kv/app/color?flags=18446744073709551615", "blue");
         a.close();
         agents.clear();
-        Agent again = start("a", Map.of("directory", folder.toString()));
-        assertThat(await(again, "/v1/agent/services", "db")).contains("5432").contains("\"v\"");
-        assertThat(await(again, "/v1/kv/app/?recurse=", "app/color"))
+        Agent restarted = start("a", Map.of("directory", directory.toString()));
+        assertThat(awaitBody(restarted, "/v1/agent/services", "db")).contains("5432").contains("\"v\"");
+        assertThat(awaitBody(restarted, "/v1/kv/app/?recurse=", "app/color"))
                 .contains("Ymx1ZQ==")
                 .contains("\"Flags\":18446744073709551615");
-        HttpResponse<String> missing = get(again, "/v1/kv/none");
+        HttpResponse<String> missing = get(restarted, "/v1/kv/none");
         assertThat(missing.statusCode()).isEqualTo(404);
         assertThat(missing.headers().firstValue("X-Consul-Index")).isPresent();
     }
 
     @Test
-    void anAgentThatCrashedKeepsWhatItShouldAndNothingElse(@TempDir Path folder) throws Exception {
+    void aCrashedAgentRestoresOnlyPersistentRegistrations(@TempDir Path directory) throws Exception {
         Agent b = start("b", Map.of());
         Map<String, Object> settings =
-                Map.of("directory", folder.toString(), "services", List.of(Map.of("Name", "named-by-the-settings")));
+                Map.of("directory", directory.toString(), "services", List.of(Map.of("Name", "named-by-the-settings")));
         Agent a = start("a", settings);
         put(a, "/v1/agent/service/register", "{\"Name\": \"job\", \"Check\": {\"TTL\": \"1h\"}}");
         put(a, "/v1/agent/check/pass/service:job", "");
         put(a, "/v1/agent/service/register", "{\"Name\": \"db\"}");
         put(a, "/v1/agent/service/maintenance/db?enable=true&reason=repair", "");
-        await(b, "/v1/health/service/db", "repair");
-        await(b, "/v1/health/service/job?passing", "job");
-        await(b, "/v1/catalog/services", "named-by-the-settings");
+        awaitBody(b, "/v1/health/service/db", "repair");
+        awaitBody(b, "/v1/health/service/job?passing", "job");
+        awaitBody(b, "/v1/catalog/services", "named-by-the-settings");
         a.node().kill();
         a.close();
 
-        Agent again = start("a", Map.of("directory", folder.toString()));
-        assertThat(get(again, "/v1/agent/services").body())
+        Agent restarted = start("a", Map.of("directory", directory.toString()));
+        assertThat(get(restarted, "/v1/agent/services").body())
                 .contains("db", "job")
                 .doesNotContain("settings");
-        assertThat(get(again, "/v1/agent/health/service/id/job").statusCode()).isEqualTo(200);
-        assertThat(get(again, "/v1/agent/health/service/id/db").body()).contains("repair");
+        assertThat(get(restarted, "/v1/agent/health/service/id/job").statusCode()).isEqualTo(200);
+        assertThat(get(restarted, "/v1/agent/health/service/id/db").body()).contains("repair");
         awaitWithout(b, "/v1/catalog/services", "named-by-the-settings");
 
-        again.node().kill();
-        again.close();
-        Files.writeString(folder.resolve("services.json"), "[{\"registr");
-        Agent damaged = start("a", Map.of("directory", folder.toString()));
+        restarted.node().kill();
+        restarted.close();
+        Files.writeString(directory.resolve("services.json"), "[{\"registr");
+        Agent damaged = start("a", Map.of("directory", directory.toString()));
         assertThat(get(damaged, "/v1/agent/services").body()).isEqualTo("{}");
-        assertThat(folder.resolve("services.damaged")).exists();
+        assertThat(directory.resolve("services.damaged")).exists();
         awaitWithout(b, "/v1/catalog/services", "db");
     }
 
     @Test
-    void oneBadRegistrationHarmsNoOther() throws Exception {
+    void anInvalidRegistrationDoesNotAffectOthers() throws Exception {
         Agent a = start("a", Map.of());
         Agent b =
                 start("a name too long for a label of DNS, as those of some pods are with their random part", Map.of());
@@ -226,15 +226,15 @@ class AgentTest {
         put(b, "/v1/agent/service/register", "{\"Name\": \"com.example.web\", \"Port\": 2}");
         put(b, "/v1/agent/service/register", """
                 {"Name": "com.example.web", "ID": "bad", "Port": 3, "Address": "http://nowhere..example/"}""");
-        await(a, "/v1/health/service/com.example.web", "nowhere");
-        await(a, "/v1/health/service/com.example.web", "\"Port\":2");
-        assertThat(ask(a, "com.example.web.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
+        awaitBody(a, "/v1/health/service/com.example.web", "nowhere");
+        awaitBody(a, "/v1/health/service/com.example.web", "\"Port\":2");
+        assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
                 .extracting(each -> ((SRVRecord) each).getPort())
                 .containsExactlyInAnyOrder(1, 2);
-        assertThat(ask(a, "com.example.web.service.consul.", Type.A, false).getSection(Section.ANSWER))
+        assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.A, false).getSection(Section.ANSWER))
                 .hasSize(1);
-        assertThat(ask(a, "service.consul.", Type.NS, false).getRcode())
-                .as("a resolver that asks step by step")
+        assertThat(dnsQuery(a, "service.consul.", Type.NS, false).getRcode())
+                .as("QNAME minimisation")
                 .isEqualTo(Rcode.NOERROR);
 
         for (String bad : List.of(
@@ -252,35 +252,35 @@ class AgentTest {
                     .isEqualTo(400);
         assertThat(get(a, "/v1/agent/services").body()).doesNotContain("\"x\"");
         assertThat(get(a, "/v1/agent/service/deregister/com.example.web").statusCode())
-                .as("what a page can make a browser send")
+                .as("a GET, which any web page can trigger")
                 .isEqualTo(405);
         assertThat(get(a, "/v1/agent/service").statusCode()).isEqualTo(404);
     }
 
     @Test
-    void aDatagramHasAsManyInstancesAsFit() throws Exception {
+    void aUdpResponseIsTruncatedToFit() throws Exception {
         Agent a = start("a", Map.of());
         for (int i = 1; i <= 80; i++) put(a, "/v1/agent/service/register", """
                     {"Name": "web", "ID": "%1$d", "Port": %1$d, "Address": "10.0.0.%1$d"}""".formatted(i));
-        await(a, "/v1/health/service/web", "\"10.0.0.80\"");
+        awaitBody(a, "/v1/health/service/web", "\"10.0.0.80\"");
         for (int type : new int[] {Type.A, Type.SRV}) {
-            byte[] bytes = askOnce(a, question(type, DClass.IN).toWire());
+            byte[] bytes = udpExchange(a, dnsMessage(type, DClass.IN).toWire());
             Message part = new Message(bytes);
             assertThat(bytes).hasSizeBetween(400, 512);
             assertThat(part.getHeader().getFlag(Flags.TC)).isTrue();
             assertThat(part.getSection(Section.ANSWER)).hasSizeGreaterThan(8);
-            assertThat(ask(a, "web.service.consul.", type, false).getSection(Section.ANSWER))
-                    .as("asked again by TCP")
+            assertThat(dnsQuery(a, "web.service.consul.", type, false).getSection(Section.ANSWER))
+                    .as("retried over TCP")
                     .hasSize(80);
         }
     }
 
-    private static Message question(int type, int dnsClass) throws Exception {
+    private static Message dnsMessage(int type, int dnsClass) throws Exception {
         return Message.newQuery(Record.newRecord(Name.fromString("web.service.consul."), type, dnsClass));
     }
 
-    /** One datagram there, and one back. */
-    private static byte[] askOnce(Agent agent, byte[] question) throws IOException {
+    /** Sends one UDP query and returns the raw response. */
+    private static byte[] udpExchange(Agent agent, byte[] question) throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.setSoTimeout(10_000);
             socket.send(
@@ -291,31 +291,31 @@ class AgentTest {
         }
     }
 
-    /** A client that gets no answer asks again and waits for seconds. */
+    /** A client that gets no response would retry for seconds. */
     @Test
-    void aWrongQuestionByDnsIsRefusedAtOnce() throws Exception {
+    void anInvalidDnsQueryGetsAnErrorResponse() throws Exception {
         Agent a = start("a", Map.of());
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
-        Message two = question(Type.A, DClass.IN);
-        two.addRecord(question(Type.AAAA, DClass.IN).getQuestion(), Section.QUESTION);
-        Message ofTheFuture = question(Type.A, DClass.IN);
-        ofTheFuture.addRecord(new OPTRecord(1_232, 0, 1), Section.ADDITIONAL);
-        assertRefused(a, new Message(7).toWire(), Rcode.FORMERR);
-        assertRefused(a, two.toWire(), Rcode.FORMERR);
-        assertRefused(a, Arrays.copyOf(question(Type.A, DClass.IN).toWire(), 20), Rcode.FORMERR);
-        assertRefused(a, ofTheFuture.toWire(), Rcode.BADVERS);
-        assertRefused(a, question(Type.A, DClass.CH).toWire(), Rcode.REFUSED);
-        assertRefused(a, question(Type.AXFR, DClass.IN).toWire(), Rcode.REFUSED);
+        Message two = dnsMessage(Type.A, DClass.IN);
+        two.addRecord(dnsMessage(Type.AAAA, DClass.IN).getQuestion(), Section.QUESTION);
+        Message unknownEdnsVersion = dnsMessage(Type.A, DClass.IN);
+        unknownEdnsVersion.addRecord(new OPTRecord(1_232, 0, 1), Section.ADDITIONAL);
+        assertRcode(a, new Message(7).toWire(), Rcode.FORMERR);
+        assertRcode(a, two.toWire(), Rcode.FORMERR);
+        assertRcode(a, Arrays.copyOf(dnsMessage(Type.A, DClass.IN).toWire(), 20), Rcode.FORMERR);
+        assertRcode(a, unknownEdnsVersion.toWire(), Rcode.BADVERS);
+        assertRcode(a, dnsMessage(Type.A, DClass.CH).toWire(), Rcode.REFUSED);
+        assertRcode(a, dnsMessage(Type.AXFR, DClass.IN).toWire(), Rcode.REFUSED);
     }
 
     @Test
-    void idleConnectionsKeepNobodyFromAskingByTcp() throws Exception {
+    void idleConnectionsDoNotBlockDnsOverTcp() throws Exception {
         Agent a = start("a", Map.of());
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
         List<Socket> idle = new ArrayList<>();
         try {
             for (int i = 0; i < 200; i++) idle.add(new Socket(InetAddress.getLoopbackAddress(), a.dnsPort()));
-            assertThat(ask(a, "web.service.consul.", Type.A, true).getSection(Section.ANSWER))
+            assertThat(dnsQuery(a, "web.service.consul.", Type.A, true).getSection(Section.ANSWER))
                     .hasSize(1);
         } finally {
             for (Socket each : idle) each.close();
@@ -323,26 +323,26 @@ class AgentTest {
     }
 
     @Test
-    void aStrangerCannotFillTheMemoryWithHeaders() throws Exception {
+    void theHeaderSizeIsLimitedBeforeAuthentication() throws Exception {
         Agent a = start("a", Map.of("http.token", "secret"));
-        URI at = URI.create(a.httpAddress());
-        try (Socket socket = new Socket(at.getHost(), at.getPort())) {
+        URI uri = URI.create(a.httpAddress());
+        try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {
             socket.setSoTimeout(10_000);
-            String start = "GET / HTTP/1.1\r\nX: " + "x".repeat(40_000) + "\r\n"; // its end never comes
+            String start = "GET / HTTP/1.1\r\nX: " + "x".repeat(40_000) + "\r\n"; // the header section never ends
             socket.getOutputStream().write(start.getBytes(StandardCharsets.US_ASCII));
-            socket.getInputStream().readAllBytes(); // ends, where a server without a limit waits for more
+            socket.getInputStream().readAllBytes(); // would block if the server had no limit
         } catch (SocketException closed) {
-            // The agent has not even read everything.
+            // The agent closed the connection before reading everything.
         }
     }
 
-    /** Otherwise every user of this computer could run programs as the agent's user. */
+    /** Otherwise any local user could run programs as the agent's user. */
     @Test
-    void clientsWithoutATokenLetTheAgentRunNoPrograms() throws Exception {
+    void registeringAScriptCheckRequiresAToken() throws Exception {
         Map<String, Object> check = Map.of("Args", List.of("true"), "Interval", "1s");
         Agent a =
                 start("a", Map.of("checks.scripts", true, "services", List.of(Map.of("Name", "own", "Check", check))));
-        await(a, "/v1/health/service/own?passing", "own");
+        awaitBody(a, "/v1/health/service/own?passing", "own");
         for (String[] each : new String[][] {
             {"service", "{\"Name\": \"x\", \"Check\": {\"Args\": [\"true\"], \"Interval\": \"1s\"}}"},
             {"check", "{\"Name\": \"x\", \"ServiceID\": \"own\", \"Script\": \"true\", \"Interval\": \"1s\"}"}
@@ -350,9 +350,9 @@ class AgentTest {
             HttpRequest request = request(a, "/v1/agent/" + each[0] + "/register")
                     .PUT(BodyPublishers.ofString(each[1]))
                     .build();
-            HttpResponse<String> refused = http.send(request, BodyHandlers.ofString());
-            assertThat(refused.statusCode()).isEqualTo(403);
-            assertThat(refused.body()).contains("http.token");
+            HttpResponse<String> rejected = http.send(request, BodyHandlers.ofString());
+            assertThat(rejected.statusCode()).isEqualTo(403);
+            assertThat(rejected.body()).contains("http.token");
         }
         Agent b = start("b", Map.of("checks.scripts", true, "http.token", "secret"));
         HttpRequest request = request(b, "/v1/agent/service/register")
@@ -363,14 +363,14 @@ class AgentTest {
         assertThat(http.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
     }
 
-    private static void assertRefused(Agent agent, byte[] question, int code) throws IOException {
-        Message answer = new Message(askOnce(agent, question));
-        assertThat(answer.getRcode()).isEqualTo(code);
-        assertThat(answer.getSection(Section.ANSWER)).isEmpty();
+    private static void assertRcode(Agent agent, byte[] question, int code) throws IOException {
+        Message response = new Message(udpExchange(agent, question));
+        assertThat(response.getRcode()).isEqualTo(code);
+        assertThat(response.getSection(Section.ANSWER)).isEmpty();
     }
 
     @Test
-    void newSettingsWithAFaultChangeNothing() throws Exception {
+    void anInvalidReloadChangesNothing() throws Exception {
         Map<String, Object> db = Map.of("Name", "db");
         Map<String, Object> fresh = Map.of("Name", "fresh");
         Agent a = start("a", Map.of("services", List.of(db)));
@@ -381,8 +381,8 @@ class AgentTest {
             Settings settings = Settings.of(Map.of("services", List.of(fresh, bad)), null, Map.of());
             assertThatThrownBy(() -> a.reload(settings)).isInstanceOf(IllegalArgumentException.class);
         }
-        Settings heavy = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
-        assertThatThrownBy(() -> a.reload(heavy)).hasMessageContaining("the tag weight is a whole number");
+        Settings invalidWeight = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
+        assertThatThrownBy(() -> a.reload(invalidWeight)).hasMessageContaining("the tag weight is a whole number");
         assertThatThrownBy(() -> Settings.of(Map.of("dns.ttl", "soon"), null, Map.of()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(get(a, "/v1/agent/services").body()).contains("db").doesNotContain("fresh");
@@ -395,18 +395,18 @@ class AgentTest {
     }
 
     @Test
-    void aServiceThatFlapsWakesNobodyWhoFollowsTheList() throws Exception {
+    void aHealthChangeLeavesTheIndexOfTheServiceList() throws Exception {
         Agent a = start("a", Map.of());
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Check\": {\"TTL\": \"1h\"}}");
-        await(a, "/v1/catalog/services", "web");
+        awaitBody(a, "/v1/catalog/services", "web");
         String list = index(a, "/v1/catalog/services");
         String web = index(a, "/v1/health/service/web");
         put(a, "/v1/agent/check/pass/service:web", "");
-        await(a, "/v1/health/service/web?passing", "web");
+        awaitBody(a, "/v1/health/service/web?passing", "web");
         assertThat(index(a, "/v1/health/service/web")).isNotEqualTo(web);
         assertThat(index(a, "/v1/catalog/services")).isEqualTo(list);
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Tags\": [\"new\"]}");
-        await(a, "/v1/catalog/services", "new");
+        awaitBody(a, "/v1/catalog/services", "new");
         assertThat(get(a, "/v1/catalog/services?wait=60s&index=" + list).body()).contains("new");
     }
 
@@ -415,7 +415,7 @@ class AgentTest {
     }
 
     @Test
-    void checksThatAreAddedLeaveTheOthersTheirNames() throws Exception {
+    void addingACheckKeepsTheIdsOfOthers() throws Exception {
         Agent a = start("a", Map.of());
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Check\": {\"TTL\": \"1h\"}}");
         for (int i = 0; i < 3; i++)
@@ -427,7 +427,7 @@ class AgentTest {
         assertThat(get(a, "/v1/agent/checks").body()).contains("service:web").doesNotContain("disk");
     }
 
-    /** Whether the other side closes a connection within a second. */
+    /** Returns whether the peer closes the connection within a second. */
     private static boolean isClosed(Socket socket) throws IOException {
         socket.setSoTimeout(1_000);
         try {
@@ -440,7 +440,7 @@ class AgentTest {
         }
     }
 
-    /** A server that accepts connections, and one that never ends its answer, must not pile up runs. */
+    /** Runs must not pile up against a server that never finishes its response. */
     @Test
     void aCheckThatHangsRunsOnceAtATimeAndFails() throws Exception {
         Agent a = start("a", Map.of());
@@ -466,66 +466,66 @@ class AgentTest {
             put(a, "/v1/agent/service/register", """
                     {"Name": "web", "Check": {"HTTP": "http://127.0.0.1:%d/", "Interval": "1s", "Timeout": "3s",
                      "Status": "passing"}}""".formatted(server.getLocalPort()));
-            await(a, "/v1/health/service/web", "\"critical\"");
+            awaitBody(a, "/v1/health/service/web", "\"critical\"");
             while (runs.get() < 2) Thread.sleep(50);
             assertThat(overlaps).hasValue(0);
         }
     }
 
     @Test
-    void anIndexIsThereForAnyNumberOfNames() throws Exception {
-        Changes changes = new Changes();
-        for (int i = 0; i < 200_000; i++) changes.changed("service-" + i);
+    void anyNumberOfNamesCanBeWatched() throws Exception {
+        BlockingQueryIndex changes = new BlockingQueryIndex();
+        for (int i = 0; i < 200_000; i++) changes.markChanged("service-" + i);
         long index = changes.index("web");
         changes.await("web", index, Duration.ZERO);
-        changes.changed("web");
+        changes.markChanged("web");
         assertThat(changes.index("web")).isGreaterThan(index);
     }
 
     @Test
-    void anAgentThatIsCutOffCanKeepWhatItKnew() throws Exception {
-        Agent a = start("a", Map.of("keep-when-cut-off", true));
+    void anIsolatedAgentCanServeTheLastKnownHealth() throws Exception {
+        Agent a = start("a", Map.of("keep-health-when-isolated", true));
         Agent b = start("b", Map.of());
         put(b, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
-        await(a, "/v1/health/service/web?passing", "\"Port\":80");
+        awaitBody(a, "/v1/health/service/web?passing", "\"Port\":80");
         b.node().kill();
-        await(a, "/v1/state", "\"cutOffSince\":\"2");
-        await(a, "/v1/members", "failed");
+        awaitBody(a, "/v1/state", "\"isolatedSince\":\"2");
+        awaitBody(a, "/v1/members", "failed");
         assertThat(get(a, "/v1/health/service/web?passing").body()).contains("\"Port\":80");
     }
 
-    /** The last host that is left is restarted. */
+    /** The only remaining host restarts, and none of its seeds respond. */
     @Test
-    void anAgentThatFindsNobodyAnswersWhatItKnowsAndNeverNobody() throws Exception {
+    void anUnsyncedAgentServesLocalServicesButNoEmptyResults() throws Exception {
         Map<String, Object> alone = Map.of(
                 "join",
                 List.of("127.0.0.1:1"),
                 "services",
-                List.of(Map.of("Name", "web", "Port", 80), Map.of("Name", "ill", "Check", Map.of("TTL", "1h"))));
+                List.of(Map.of("Name", "web", "Port", 80), Map.of("Name", "down", "Check", Map.of("TTL", "1h"))));
         Agent a = start("a", alone);
         assertThat(get(a, "/v1/health/service/web").statusCode()).as("at first").isEqualTo(503);
-        HttpResponse<String> own = awaitSuccess(a, "/v1/health/service/web?passing");
-        assertThat(own.body()).contains("\"Port\":80");
-        assertThat(own.headers().firstValue("X-Consul-KnownLeader")).hasValue("false");
-        assertThat(ask(a, "web.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
+        HttpResponse<String> ownHost = awaitSuccess(a, "/v1/health/service/web?passing");
+        assertThat(ownHost.body()).contains("\"Port\":80");
+        assertThat(ownHost.headers().firstValue("X-Consul-KnownLeader")).hasValue("false");
+        assertThat(dnsQuery(a, "web.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
                 .hasSize(1);
         for (String path : List.of(
-                "/v1/health/service/ill?passing", "/v1/health/service/none", "/v1/catalog/services", "/v1/kv/x"))
+                "/v1/health/service/down?passing", "/v1/health/service/none", "/v1/catalog/services", "/v1/kv/x"))
             assertThat(get(a, path).statusCode()).as(path).isEqualTo(503);
-        assertThat(ask(a, "ill.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.SERVFAIL);
-        assertThat(get(a, "/v1/state").body()).contains("not caught up");
+        assertThat(dnsQuery(a, "down.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.SERVFAIL);
+        assertThat(get(a, "/v1/state").body()).contains("initial sync");
     }
 
     private HttpResponse<String> awaitSuccess(Agent agent, String path) throws Exception {
         while (true) {
-            HttpResponse<String> answer = get(agent, path);
-            if (answer.statusCode() == 200) return answer;
+            HttpResponse<String> response = get(agent, path);
+            if (response.statusCode() == 200) return response;
             Thread.sleep(50);
         }
     }
 
     @Test
-    void anAgentOwnsNoKeysOfTheApplicationsBesideIt() throws Exception {
+    void anAgentOwnsNoRingKeys() throws Exception {
         Agent a = start("a", Map.of());
         try (Grapevine worker =
                 Grapevine.start("worker", "127.0.0.1:" + a.node().port())) {
@@ -536,36 +536,36 @@ class AgentTest {
     }
 
     @Test
-    void oneMemberWithOddValuesHidesNothing() throws Exception {
-        String odd = "back\\slash ü " + "x".repeat(300);
-        Agent a = start("a", Map.of("tags", Map.of("odd", odd, "usual", "1")));
-        Message found = ask(a, "a.node.consul.", Type.TXT, true);
+    void toleratesUnusualTagsAndInvalidPeerResponses() throws Exception {
+        String unusualValue = "back\\slash ü " + "x".repeat(300);
+        Agent a = start("a", Map.of("tags", Map.of("odd", unusualValue, "usual", "1")));
+        Message found = dnsQuery(a, "a.node.consul.", Type.TXT, true);
         assertThat(found.getSection(Section.ANSWER))
                 .extracting(each -> ((TXTRecord) each)
                         .getStringsAsByteArrays().stream()
                                 .map(part -> new String(part, StandardCharsets.ISO_8859_1))
                                 .collect(Collectors.joining()))
                 .containsExactlyInAnyOrder(
-                        new String(("odd=" + odd).getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1),
+                        new String(("odd=" + unusualValue).getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1),
                         "usual=1",
                         "weight=0");
 
         try (Grapevine other = Grapevine.start("other", "127.0.0.1:" + a.node().port())) {
             other.rpc().onRequest("grapevine/view", call -> call.respond("no JSON"));
             a.node().awaitMembers(2, Duration.ofSeconds(60));
-            assertThat(await(a, "/v1/views", "members"))
-                    .isEqualTo("[{\"members\":[\"a\"],\"doubts\":{},\"error\":\"\"}]");
+            assertThat(awaitBody(a, "/v1/views", "members"))
+                    .isEqualTo("[{\"members\":[\"a\"],\"suspicions\":{},\"error\":\"\"}]");
         }
         HttpResponse<String> mistyped = http.send(
                 request(a, "/v1/agent/join/no-such-host.invalid")
                         .PUT(BodyPublishers.noBody())
                         .build(),
                 BodyHandlers.ofString());
-        assertThat(mistyped.body()).contains("no host");
+        assertThat(mistyped.body()).contains("unknown host");
     }
 
     @Test
-    void aClientThatComesAgainReceivesTheEventsThatItMissed() throws Exception {
+    void aReconnectingClientReceivesMissedEvents() throws Exception {
         Agent a = start("a", Map.of());
         put(a, "/v1/event/fire/first", "");
         String first = nextEvent(a, "0");
@@ -586,48 +586,48 @@ class AgentTest {
     void suspectHostsAreFoundOnlyIfThereAreNoOthers() {
         Agent a = start("a", Map.of());
         Member alive = a.node().members().getFirst();
-        Instance sure = new Instance(alive, Service.named("web"));
-        Instance doubted = new Instance(alive.withStatus(Status.SUSPECT, 0), Service.named("web"));
-        assertThat(DnsNames.surest(List.of(doubted, sure))).containsExactly(sure);
-        assertThat(DnsNames.surest(List.of(doubted))).containsExactly(doubted);
+        Instance healthy = new Instance(alive, Service.named("web"));
+        Instance suspected = new Instance(alive.withStatus(Status.SUSPECT, 0), Service.named("web"));
+        assertThat(DnsResolver.preferAlive(List.of(suspected, healthy))).containsExactly(healthy);
+        assertThat(DnsResolver.preferAlive(List.of(suspected))).containsExactly(suspected);
     }
 
-    /** As Spring Cloud Consul does. */
+    /** Spring Cloud Consul does this. */
     @Test
     void aServiceThatRegistersTheNameOfItsHostIsFoundByAddress() {
         Member host = start("shop-7", Map.of()).node().members().getFirst();
-        for (String own : List.of("", "SHOP-7", "shop-7.example.org"))
-            assertThat(DnsNames.host(new Instance(host, Service.named("web").address(own))))
+        for (String ownHost : List.of("", "SHOP-7", "shop-7.example.org"))
+            assertThat(DnsResolver.host(new Instance(host, Service.named("web").address(ownHost))))
                     .isEqualTo("127.0.0.1");
-        assertThat(DnsNames.host(new Instance(host, Service.named("web").address("db.example.org"))))
+        assertThat(DnsResolver.host(new Instance(host, Service.named("web").address("db.example.org"))))
                 .isEqualTo("db.example.org");
     }
 
     @Test
-    void aMessageIsFollowedThroughTheTree() throws Exception {
+    void tracesTheDeliveryPathOfAMessage() throws Exception {
         Agent a = start("a", Map.of());
         start("b", Map.of());
         start("c", Map.of());
         a.node().awaitMembers(3, Duration.ofSeconds(60));
-        JsonNode done = JsonMapper.shared()
+        JsonNode result = JsonMapper.shared()
                 .readTree(http.send(
                                 request(a, "/v1/topics/news?delivery")
                                         .POST(BodyPublishers.ofString("hello"))
                                         .build(),
                                 BodyHandlers.ofString())
                         .body());
-        List<String> had = new ArrayList<>();
-        for (JsonNode each : done.path("way")) {
-            if (had.isEmpty()) assertThat(each.path("from").isNull()).isTrue();
-            else assertThat(had).contains(each.path("from").asString());
-            had.add(each.path("member").asString());
+        List<String> reached = new ArrayList<>();
+        for (JsonNode each : result.path("path")) {
+            if (reached.isEmpty()) assertThat(each.path("from").isNull()).isTrue();
+            else assertThat(reached).contains(each.path("from").asString());
+            reached.add(each.path("member").asString());
         }
-        assertThat(had).containsExactlyInAnyOrder("a", "b", "c").startsWith("a");
+        assertThat(reached).containsExactlyInAnyOrder("a", "b", "c").startsWith("a");
     }
 
-    /** Makes a new key with its certificate, as two PEM files. */
-    private static void certify(Path folder, String name) throws Exception {
-        Path store = folder.resolve(name + ".p12");
+    /** Generates a key pair and writes the key and its certificate as PEM files. */
+    private static void generateCertificate(Path directory, String name) throws Exception {
+        Path store = directory.resolve(name + ".p12");
         Process keytool = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),
@@ -647,10 +647,10 @@ class AgentTest {
         assertThat(keytool.waitFor()).isZero();
         KeyStore keys = KeyStore.getInstance(store.toFile(), "secret".toCharArray());
         Files.writeString(
-                folder.resolve("key.pem"),
+                directory.resolve("key.pem"),
                 pem("PRIVATE KEY", keys.getKey("x", "secret".toCharArray()).getEncoded()));
         Files.writeString(
-                folder.resolve("chain.pem"),
+                directory.resolve("chain.pem"),
                 pem("CERTIFICATE", keys.getCertificate("x").getEncoded()));
     }
 
@@ -660,10 +660,10 @@ class AgentTest {
     }
 
     @Test
-    void answersByHttpsWithTheCertificateOfToday(@TempDir Path folder) throws Exception {
-        certify(folder, "first");
-        Path chain = folder.resolve("chain.pem");
-        Path key = folder.resolve("key.pem");
+    void servesHttpsAndReloadsTheCertificate(@TempDir Path directory) throws Exception {
+        generateCertificate(directory, "first");
+        Path chain = directory.resolve("chain.pem");
+        Path key = directory.resolve("key.pem");
         assertThatThrownBy(() ->
                         start("a", Map.of("http.certificate", chain.toString(), "http.private-key", chain.toString())))
                 .hasMessageContaining("openssl");
@@ -675,19 +675,19 @@ class AgentTest {
         for (boolean skip : new boolean[] {true, false})
             put(b, "/v1/agent/service/register", """
                 {"Name": "skip-%1$s", "Check": {"HTTP": "%2$s/v1/agent/self", "Interval": "1s", "TLSSkipVerify": %1$s}}""".formatted(skip, a.httpAddress()));
-        await(b, "/v1/health/service/skip-true?passing", "skip-true");
-        await(b, "/v1/health/service/skip-false", "certification path");
+        awaitBody(b, "/v1/health/service/skip-true?passing", "skip-true");
+        awaitBody(b, "/v1/health/service/skip-false", "certification path");
 
         FileTime before = Files.getLastModifiedTime(chain);
-        certify(folder, "renewed");
+        generateCertificate(directory, "renewed");
         Files.setLastModifiedTime(chain, FileTime.from(before.toInstant().plusSeconds(9)));
         assertThat(subject(a)).isEqualTo("CN=renewed");
     }
 
     private static String subject(Agent agent) throws Exception {
-        URI at = URI.create(agent.httpAddress());
+        URI uri = URI.create(agent.httpAddress());
         try (SSLSocket socket =
-                (SSLSocket) TrustEverybody.context().getSocketFactory().createSocket(at.getHost(), at.getPort())) {
+                (SSLSocket) InsecureTrustManager.context().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
                     .getSubjectX500Principal()
                     .getName();
@@ -695,11 +695,11 @@ class AgentTest {
     }
 
     @Test
-    void refusesWhatCannotBeOrMustNotBe() throws Exception {
+    void rejectsUnauthorizedAndUnsupportedRequests() throws Exception {
         assertThatThrownBy(() -> start("a", Map.of("http.address", "0.0.0.0:0")))
                 .hasMessageContaining("http.token");
         assertThatThrownBy(() -> Settings.of(Map.of(), Path.of("/none"), Map.of()))
-                .hasMessageContaining("cannot be read");
+                .hasMessageContaining("cannot read");
         Agent a = start("a", Map.of("http.token", "secret"));
         assertThat(get(a, "/v1/agent/self").statusCode()).isEqualTo(403);
         HttpRequest withToken =
@@ -707,7 +707,7 @@ class AgentTest {
         assertThat(http.send(withToken, BodyHandlers.ofString()).body()).contains("\"NodeName\":\"a\"");
 
         assertThat(get(a, "/").headers().firstValue("WWW-Authenticate"))
-                .as("a browser asks")
+                .as("makes a browser prompt for the token")
                 .isPresent();
         String password = Base64.getEncoder().encodeToString("any:secret".getBytes(StandardCharsets.US_ASCII));
         HttpRequest browser =
@@ -725,28 +725,28 @@ class AgentTest {
             {"/v1/txn", "consensus"},
             {"/v1/event/fire/" + "x".repeat(9_000), "bytes"},
             {"/v1/agent/service/register", "Name"},
-            {"/v1/agent/check/pass/none", "no check"}
+            {"/v1/agent/check/pass/none", "unknown check"}
         }) {
-            HttpResponse<String> refused = http.send(
+            HttpResponse<String> rejected = http.send(
                     request(b, each[0]).PUT(BodyPublishers.ofString("{}")).build(), BodyHandlers.ofString());
-            assertThat(refused.statusCode()).as(each[0]).isGreaterThanOrEqualTo(400);
-            assertThat(refused.body()).contains(each[1]);
+            assertThat(rejected.statusCode()).as(each[0]).isGreaterThanOrEqualTo(400);
+            assertThat(rejected.body()).contains(each[1]);
         }
         HttpRequest page = request(b, "/v1/agent/self")
                 .header("Origin", "http://elsewhere.example")
                 .build();
         assertThat(http.send(page, BodyHandlers.ofString()).statusCode()).isEqualTo(403);
         assertThat(get(b, "/").headers().firstValue("Content-Security-Policy"))
-                .as("in a frame, another site could make a person click here")
+                .as("prevents clickjacking")
                 .hasValueSatisfying(policy -> assertThat(policy).contains("frame-ancestors 'none'"));
     }
 
     @Test
-    void aBrowserShowsTheClusterLive(@TempDir Path folder) throws Exception {
+    void theDashboardUpdatesLive(@TempDir Path directory) throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
         put(b, "/v1/agent/service/register", "{\"Name\": \"<b>web\", \"Port\": 80}");
-        try (Browser browser = new Browser(folder)) {
+        try (Browser browser = new Browser(directory)) {
             browser.open(a.httpAddress() + "/");
             browser.awaitText("#services", "<b>web");
             browser.awaitText("#summary", "2 alive");
@@ -775,7 +775,7 @@ class AgentTest {
     }
 
     @Test
-    void theServiceOfAFailedHostGoesAfterTheTimeInItsRegistration() throws Exception {
+    void aFailedHostsServiceIsDeregisteredAfterItsTimeout() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
         start("c", Map.of());
@@ -784,38 +784,38 @@ class AgentTest {
                 b,
                 "/v1/agent/service/register",
                 "{\"Name\": \"web\", \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\", \"DeregisterCriticalServiceAfter\": \"200ms\"}}");
-        await(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
-        await(a, "/v1/catalog/nodes", "\"c\"");
+        awaitBody(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
+        awaitBody(a, "/v1/catalog/nodes", "\"c\"");
         b.node().kill();
-        await(a, "/v1/catalog/services", "{\"mail\":[]}");
+        awaitBody(a, "/v1/catalog/services", "{\"mail\":[]}");
     }
 
     @Test
-    void aFailedHostCanBeRemovedTwiceAndALiveOneNotAtAll() throws Exception {
+    void deregisteringANodeIsIdempotentAndRequiresItToHaveFailed() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
-        await(a, "/v1/catalog/nodes", "\"b\"");
+        awaitBody(a, "/v1/catalog/nodes", "\"b\"");
         HttpRequest leave = request(a, "/v1/agent/force-leave/b")
                 .PUT(BodyPublishers.noBody())
                 .build();
         assertThat(http.send(leave, BodyHandlers.ofString()).statusCode()).isEqualTo(409);
         b.node().kill();
-        await(a, "/v1/members", "failed");
-        HttpRequest one = request(a, "/v1/catalog/deregister")
+        awaitBody(a, "/v1/members", "failed");
+        HttpRequest deregisterService = request(a, "/v1/catalog/deregister")
                 .PUT(BodyPublishers.ofString("{\"Node\": \"b\", \"ServiceID\": \"web\"}"))
                 .build();
-        assertThat(http.send(one, BodyHandlers.ofString()).body()).contains("name the Node alone");
+        assertThat(http.send(deregisterService, BodyHandlers.ofString()).body()).contains("only the Node");
         put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
         put(a, "/v1/catalog/deregister", "{\"Node\": \"b\"}");
     }
 
     @Test
-    void theListsOfNodesAndServicesHeedNearAndFilters() throws Exception {
+    void nodeAndServiceListsHonorNearAndFilters() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of("tags.rack", "two"));
         put(a, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 80}");
         put(b, "/v1/agent/service/register", "{\"Name\": \"mail\", \"Port\": 25}");
-        await(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
+        awaitBody(a, "/v1/catalog/services", "{\"mail\":[],\"web\":[]}");
         assertThat(get(a, "/v1/catalog/services?filter=ServicePort==80").body())
                 .contains("web")
                 .doesNotContain("mail");

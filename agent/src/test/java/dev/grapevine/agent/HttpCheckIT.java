@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class HttpCheckTest {
+class HttpCheckIT {
     private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
 
-    HttpCheckTest() throws IOException {
-        server.createContext("/", HttpCheckTest::echo);
-        server.createContext("/seen", HttpCheckTest::seen);
+    HttpCheckIT() throws IOException {
+        server.createContext("/", HttpCheckIT::echo);
+        server.createContext("/seen", HttpCheckIT::echoCredentials);
         server.start();
     }
 
@@ -51,7 +51,7 @@ class HttpCheckTest {
         }
     }
 
-    private static void seen(HttpExchange exchange) throws IOException {
+    private static void echoCredentials(HttpExchange exchange) throws IOException {
         try (exchange) {
             String text = exchange.getRequestURI().getRawPath() + " "
                     + exchange.getRequestHeaders().get("Authorization");
@@ -66,8 +66,8 @@ class HttpCheckTest {
                 Map.of("Method", method, "Body", "b", "Header", Map.of("Secret", List.of("s"))));
     }
 
-    private Result run(String address, Map<String, Object> others) throws Exception {
-        Map<String, Object> fields = new HashMap<>(others);
+    private Result run(String address, Map<String, Object> extraFields) throws Exception {
+        Map<String, Object> fields = new HashMap<>(extraFields);
         fields.put("Timeout", "1m");
         fields.put("HTTP", address.replace("PORT", "" + server.getAddress().getPort()));
         return new HttpCheck(Records.STRICT.from(fields, CheckSpec.class)).run();
@@ -83,7 +83,7 @@ class HttpCheckTest {
             GET,  /302?http://localhost:PORT/200,  PASSING,  HTTP 200 GET null
             GET,  /302?/302?/302?/302?/302?/302?/, CRITICAL, HTTP 302 GET s
             """)
-    void theLastAnswerDecides(String method, String path, Health health, String output) throws Exception {
+    void theFinalResponseDecides(String method, String path, Health health, String output) throws Exception {
         assertThat(run(method, path)).isEqualTo(new Result(health, output));
     }
 
@@ -94,12 +94,12 @@ class HttpCheckTest {
             http://u:p@127.0.0.1:PORT/302?/seen,                       /seen [Basic dTpw]
             http://u:p@127.0.0.1:PORT/302?http://localhost:PORT/seen,  /seen null
             """)
-    void theServerGetsWhatTheAddressSays(String address, String seen) throws Exception {
-        assertThat(run(address, Map.of()).output()).isEqualTo("HTTP 200 " + seen);
+    void sendsThePathAndCredentialsOfTheUrl(String address, String expected) throws Exception {
+        assertThat(run(address, Map.of()).output()).isEqualTo("HTTP 200 " + expected);
     }
 
     @Test
-    void aHeaderComesBeforeThePasswordOfTheAddress() throws Exception {
+    void anAuthorizationHeaderOverridesTheUrlsCredentials() throws Exception {
         Map<String, Object> header = Map.of("Header", Map.of("authorization", List.of("Bearer t")));
         assertThat(run("http://u:p@127.0.0.1:PORT/seen", header).output()).isEqualTo("HTTP 200 /seen [Bearer t]");
     }
@@ -123,7 +123,7 @@ class HttpCheckTest {
             TCP,  127.0.0.1:1,            1m,  nothing listens there (Connection refused)
             TCP,  127.0.0.1:http,         1m,  the port is no number
             """)
-    void aFailureIsASentence(String kind, String address, String timeout, String output) throws Exception {
+    void describesFailures(String kind, String address, String timeout, String output) throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Map<String, Object> check =
                     Map.of(kind, address.replace("PORT", "" + silent.getLocalPort()), "Timeout", timeout);
@@ -133,7 +133,7 @@ class HttpCheckTest {
     }
 
     @Test
-    void aRedirectLeadsToNoFile() {
+    void doesNotFollowARedirectToAFile() {
         assertThatIOException()
                 .isThrownBy(() -> run("GET", "/302?file://localhost/etc/passwd"))
                 .withMessageContaining("is no address");

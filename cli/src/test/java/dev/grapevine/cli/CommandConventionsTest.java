@@ -18,31 +18,31 @@ import picocli.CommandLine.Help.Ansi.Style;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Who knows one command knows them all. */
-class OneStyleTest {
-    private static final String CALL = "grapevine ";
+/** Checks that all commands follow the same conventions for options, output and help. */
+class CommandConventionsTest {
+    private static final String PREFIX = "grapevine ";
     private static final Pattern WORD = Pattern.compile("'[^']*'|\\S+");
     private static final CommandLine PROGRAM = Main.program();
-    private static final List<CommandSpec> COMMANDS = below(PROGRAM).toList();
+    private static final List<CommandSpec> COMMANDS = withSubcommands(PROGRAM).toList();
 
-    private static Stream<CommandSpec> below(CommandLine command) {
+    private static Stream<CommandSpec> withSubcommands(CommandLine command) {
         return Stream.concat(
                 Stream.of(command.getCommandSpec()),
-                command.getSubcommands().values().stream().flatMap(OneStyleTest::below));
+                command.getSubcommands().values().stream().flatMap(CommandConventionsTest::withSubcommands));
     }
 
     @Test
-    void anOptionHasOneNameAndTakesTheSameInEachCommand() {
-        Map<String, Set<String>> takes = new TreeMap<>();
+    void anOptionHasOneNameAndTheSameParameterEverywhere() {
+        Map<String, Set<String>> labelsByOption = new TreeMap<>();
         for (CommandSpec command : COMMANDS)
             for (OptionSpec option : command.options()) {
                 if (option.usageHelp() || option.versionHelp()) continue;
                 assertThat(option.names()).hasSize(1);
-                takes.computeIfAbsent(option.longestName(), none -> new TreeSet<>())
+                labelsByOption.computeIfAbsent(option.longestName(), name -> new TreeSet<>())
                         .add(option.arity().max() == 0 ? "nothing" : option.paramLabel());
             }
-        takes.remove("--join"); // a tap has the host as its argument, so "--join HOST" reads the same
-        assertThat(takes)
+        labelsByOption.remove("--join"); // inspect takes the host as its argument, so "--join HOST" reads the same
+        assertThat(labelsByOption)
                 .allSatisfy((option, labels) -> assertThat(labels).as(option).hasSize(1));
     }
 
@@ -64,7 +64,7 @@ class OneStyleTest {
             assertThat(examples)
                     .as(command.qualifiedName())
                     .anyMatch(line -> line.contains(command.qualifiedName()))
-                    .allMatch(line -> line.contains(CALL));
+                    .allMatch(line -> line.contains(PREFIX));
             for (String example : examples)
                 assertThatCode(() -> PROGRAM.parseArgs(arguments(example)))
                         .as(example)
@@ -73,16 +73,16 @@ class OneStyleTest {
     }
 
     @Test
-    void theHelpNeedsNoDarkTerminal() {
+    void theHelpIsReadableOnALightTerminal() {
         assertThat(COMMANDS)
                 .flatExtracting(
                         command -> command.commandLine().getColorScheme().optionStyles())
                 .containsOnly(Style.bold);
     }
 
-    /** What a shell gives to the program. */
+    /** Splits an example into the arguments that a shell would pass. */
     private static String[] arguments(String example) {
-        String rest = example.substring(example.indexOf(CALL) + CALL.length()).replaceFirst("[|)].*", "");
+        String rest = example.substring(example.indexOf(PREFIX) + PREFIX.length()).replaceFirst("[|)].*", "");
         return WORD.matcher(rest).results().map(MatchResult::group).toArray(String[]::new);
     }
 }

@@ -17,8 +17,8 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The code that the README shows compiles and runs. */
-class ReadmeTest {
+/** Compiles and runs the README's code. */
+class ReadmeIT {
     @Test
     void theFirstSnippetCompilesAndRuns(@TempDir Path folder) throws Exception {
         Matcher snippet = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL)
@@ -32,19 +32,19 @@ class ReadmeTest {
                         + "public static void main(String... args) {\n" + snippet.group(1) + "}\n}\n");
 
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-        StringWriter said = new StringWriter();
+        StringWriter diagnostics = new StringWriter();
         String classes = classPathOf(Grapevine.class) + ":" + classPathOf(dev.grapevine.core.Machine.class) + ":"
                 + classPathOf(org.jspecify.annotations.NullMarked.class);
         try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
             boolean compiled = compiler.getTask(
-                            said,
+                            diagnostics,
                             files,
                             null,
                             List.of("-proc:none", "-d", folder.toString(), "-classpath", classes),
                             null,
                             files.getJavaFileObjects(source))
                     .call();
-            assertThat(compiled).as(said.toString()).isTrue();
+            assertThat(compiled).as(diagnostics.toString()).isTrue();
         }
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {folder.toUri().toURL()}, Grapevine.class.getClassLoader())) {

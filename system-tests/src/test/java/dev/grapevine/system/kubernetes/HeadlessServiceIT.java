@@ -2,7 +2,7 @@ package dev.grapevine.system.kubernetes;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.grapevine.system.kubernetes.Platform.Pod;
+import dev.grapevine.system.kubernetes.FakeKubernetes.Pod;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,18 +13,21 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The pods of a headless service find each other whatever the platform does to them, and meet nobody else. */
+/**
+ * Checks that the pods of a headless service converge through scaling, rolling updates and partitions, and never join
+ * another service's cluster.
+ */
 @Timeout(300)
-class HeadlessServiceTest {
+class HeadlessServiceIT {
     private static final String KEY = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
 
     @Test
     void podsFindEachOther() throws Exception {
-        // Both have the same key: only the name keeps the clusters apart.
-        try (Platform platform = new Platform(Map.of("orders", KEY, "billing", KEY))) {
+        // Both use the same key, so only the cluster name separates them.
+        try (FakeKubernetes platform = new FakeKubernetes(Map.of("orders", KEY, "billing", KEY))) {
             step("scale from 0 to 8");
             for (int host = 1; host <= 8; host++) platform.start("orders", host);
-            awaitAllKnowAll(platform, "orders");
+            awaitConvergence(platform, "orders");
 
             step("rolling update: a new pod at a new address, then an old one ends");
             List<Pod> old = platform.pods("orders");
@@ -32,42 +35,42 @@ class HeadlessServiceTest {
                 platform.start("orders", 11 + i);
                 platform.stop(old.get(i));
             }
-            awaitAllKnowAll(platform, "orders");
+            awaitConvergence(platform, "orders");
 
             step("another service gets the addresses of the old pods");
             for (int host = 1; host <= 3; host++) platform.start("billing", host);
-            awaitAllKnowAll(platform, "billing");
+            awaitConvergence(platform, "billing");
 
             step("three pods are drained from their machine at once and start elsewhere");
             for (Pod drained : platform.pods("orders").subList(0, 3)) platform.stop(drained);
             for (int host = 21; host <= 23; host++) platform.start("orders", host);
-            awaitAllKnowAll(platform, "orders");
+            awaitConvergence(platform, "orders");
 
             step("a network policy cuts the service in two, and is withdrawn");
             List<Integer> hosts =
                     platform.pods("orders").stream().map(pod -> pod.host).toList();
             platform.network.cut(hosts.subList(0, 4), hosts.subList(4, 8));
-            await(platform, "orders", pod -> pod.members().size() == 4);
+            awaitEveryPod(platform, "orders", pod -> pod.members().size() == 4);
             platform.network.heal(hosts.subList(0, 4), hosts.subList(4, 8));
-            awaitAllKnowAll(platform, "orders");
-            awaitAllKnowAll(platform, "billing");
+            awaitConvergence(platform, "orders");
+            awaitConvergence(platform, "billing");
         }
     }
 
-    private static void step(String what) {
-        System.out.println("-- " + what);
+    private static void step(String description) {
+        System.out.println("-- " + description);
     }
 
-    private static void awaitAllKnowAll(Platform platform, String service) throws InterruptedException {
+    private static void awaitConvergence(FakeKubernetes platform, String service) throws InterruptedException {
         Set<String> all = platform.pods(service).stream().map(pod -> pod.name).collect(Collectors.toSet());
-        await(platform, service, pod -> pod.members().equals(all));
+        awaitEveryPod(platform, service, pod -> pod.members().equals(all));
     }
 
-    private static void await(Platform platform, String service, Predicate<Pod> wanted) throws InterruptedException {
+    private static void awaitEveryPod(FakeKubernetes platform, String service, Predicate<Pod> condition) throws InterruptedException {
         long start = System.nanoTime();
         List<Pod> waiting = new ArrayList<>(platform.pods(service));
         while (true) {
-            waiting.removeIf(wanted);
+            waiting.removeIf(condition);
             if (waiting.isEmpty()) break;
             if (System.nanoTime() - start > Duration.ofSeconds(60).toNanos())
                 fail("after a minute these pods are not as they should be: " + waiting);

@@ -9,19 +9,19 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Accepts every certificate, for health checks that ask for it with {@code TLSSkipVerify}. Since it is an extended
- * manager, the JDK does not compare the name of the host either.
+ * Accepts every certificate, for health checks with {@code TLSSkipVerify}. Being an extended trust manager, it also
+ * turns off the JDK's host name verification.
  */
-final class TrustEverybody extends X509ExtendedTrustManager {
-    private TrustEverybody() {}
+final class InsecureTrustManager extends X509ExtendedTrustManager {
+    private InsecureTrustManager() {}
 
     static SSLContext context() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {new TrustEverybody()}, null);
+            context.init(null, new TrustManager[] {new InsecureTrustManager()}, null);
             return context;
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible); // every JDK has TLS
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e); // every JDK supports TLS
         }
     }
 

@@ -1,0 +1,98 @@
+package dev.grapevine.agent;
+
+import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Request;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The indexes behind blocking queries: one per watched resource, which increases when that resource changes. A flapping
+ * service therefore wakes only its own watchers. Indexes start at the current time in milliseconds, so that they exceed
+ * those issued before a restart.
+ *
+ * <p>Clients can watch any name, so names are hashed to a fixed number of slots. A collision only causes a spurious
+ * wake-up.
+ */
+final class BlockingQueryIndex {
+    private static final int SLOTS = 1 << 16;
+
+    private static final class Slot {
+        final ReentrantLock lock = new ReentrantLock();
+        final Condition changed = lock.newCondition();
+        long index; // guarded by lock
+
+        Slot(long index) {
+            this.index = index;
+        }
+    }
+
+    private final AtomicLong lastIndex = new AtomicLong(System.currentTimeMillis());
+    private final long initialIndex = lastIndex.get();
+    private final AtomicReferenceArray<@Nullable Slot> slots = new AtomicReferenceArray<>(SLOTS);
+
+    private Slot slot(String name) {
+        int hash = name.hashCode() * 0x9E3779B9;
+        int position = hash >>> 16;
+        Slot existing = slots.get(position);
+        if (existing != null) return existing;
+        slots.compareAndSet(position, null, new Slot(initialIndex));
+        return Objects.requireNonNull(slots.get(position));
+    }
+
+    void markChanged(String name) {
+        Slot slot = slot(name);
+        slot.lock.lock();
+        try {
+            slot.index = lastIndex.incrementAndGet();
+            slot.changed.signalAll();
+        } finally {
+            slot.lock.unlock();
+        }
+    }
+
+    /**
+     * Returns the current index of a resource, {@code > 0}. Read it before the resource itself, so that no change is
+     * missed.
+     */
+    long index(String name) {
+        Slot slot = slot(name);
+        slot.lock.lock();
+        try {
+            return slot.index;
+        } finally {
+            slot.lock.unlock();
+        }
+    }
+
+    /** Blocks until the index differs from {@code knownIndex} or the timeout expires. */
+    void await(String name, long knownIndex, Duration timeout) throws InterruptedException {
+        Slot slot = slot(name);
+        long remainingNanos = timeout.toNanos();
+        slot.lock.lockInterruptibly();
+        try {
+            while (slot.index == knownIndex && remainingNanos > 0) remainingNanos = slot.changed.awaitNanos(remainingNanos);
+        } finally {
+            slot.lock.unlock();
+        }
+    }
+
+    /** Waits as a request asks for by {@code index} and {@code wait}; without an index it does not wait. */
+    void await(String name, Request request) throws InterruptedException {
+        String index = request.query("index");
+        if (index == null || index.isEmpty()) return;
+        long knownIndex;
+        try {
+            knownIndex = Long.parseLong(index);
+        } catch (NumberFormatException malformed) {
+            throw new HttpException(400, "the index '" + index + "' is no number");
+        }
+        String wait = request.query("wait");
+        Duration timeout = wait == null || wait.isEmpty() ? Duration.ofMinutes(5) : Durations.parse(wait);
+        await(name, knownIndex, timeout.compareTo(Duration.ofMinutes(10)) > 0 ? Duration.ofMinutes(10) : timeout);
+    }
+}
