@@ -5,13 +5,19 @@
   <artifactId>grapevine-agent</artifactId>
   <name>Grapevine agent</name>
   <description>The daemon with Consul's HTTP API, DNS, metrics and a dashboard.</description>
+  <!-- HttpCheck sets the first property itself, but too late if another test has already used java.net.http. -->
+  <properties><test.options>-Djdk.httpclient.allowRestrictedHeaders=host,connection</test.options></properties>
   <dependencies>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
-    <dependency><groupId>io.javalin</groupId><artifactId>javalin</artifactId></dependency>
+    <dependency>
+      <groupId>io.javalin</groupId><artifactId>javalin</artifactId>
+      <!-- Annotation scanning is for WAR files, and would bring in ASM, CDI and JNDI. -->
+      <exclusions><exclusion><groupId>org.eclipse.jetty.ee10</groupId><artifactId>jetty-ee10-annotations</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId></dependency>
     <dependency><groupId>dnsjava</groupId><artifactId>dnsjava</artifactId></dependency>

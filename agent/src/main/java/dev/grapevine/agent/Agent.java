@@ -1,5 +1,14 @@
 package dev.grapevine.agent;
 
+import java.net.BindException;
+import org.slf4j.LoggerFactory;
+import dev.grapevine.agent.http.Route;
+import dev.grapevine.agent.api.Routes;
+import dev.grapevine.agent.health.Registration;
+import dev.grapevine.agent.health.LocalServices;
+import dev.grapevine.agent.dns.DnsServer;
+import dev.grapevine.agent.dns.DnsResolver;
+import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
@@ -122,21 +131,11 @@ public final class Agent implements AutoCloseable {
         if (httpAddress != null) {
             Set<String> names = new HashSet<>(AuthFilter.localHostNames());
             names.addAll(settings.getList("http.names"));
-            Events events = new Events(catalog);
+            List<Route> routes = new Routes(catalog, local, token != null).table();
             SSLContext tls = tls(settings);
             ApiServer api = listen(
                     "http.address = " + settings.getString("http.address"),
-                    () -> new ApiServer(
-                            httpAddress,
-                            tls,
-                            new AuthFilter(token, names),
-                            events.stream,
-                            new ConsulApi(catalog, local, token != null),
-                            new KeyValues(catalog),
-                            new Metrics(node),
-                            events,
-                            new NodeApi(catalog),
-                            new Dashboard()));
+                    () -> new ApiServer(httpAddress, tls, new AuthFilter(token, names), routes));
             resources.add(api);
             http = api.address();
         }
@@ -165,7 +164,7 @@ public final class Agent implements AutoCloseable {
     private static <T> T listen(String setting, ServerFactory<T> factory) throws IOException {
         try {
             return factory.open();
-        } catch (java.net.BindException e) {
+        } catch (BindException e) {
             throw new IOException(setting + " cannot be used: " + e.getMessage(), e);
         }
     }
@@ -226,7 +225,7 @@ public final class Agent implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                org.slf4j.LoggerFactory.getLogger(Agent.class).warn("failed to close {}", resource, e);
+                LoggerFactory.getLogger(Agent.class).warn("failed to close {}", resource, e);
             }
         resources.clear();
         node.close();

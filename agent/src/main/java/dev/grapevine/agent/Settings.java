@@ -1,5 +1,6 @@
 package dev.grapevine.agent;
 
+import dev.grapevine.agent.health.Registration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -7,7 +8,7 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
-import dev.grapevine.agent.http.Records;
+import dev.grapevine.agent.http.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -165,7 +166,7 @@ public final class Settings {
     List<Registration> services() {
         try {
             return config.getList("services").stream()
-                    .map(definition -> Records.STRICT.from(definition.unwrapped(), Registration.class))
+                    .map(definition -> Json.convertStrictly(definition.unwrapped(), Registration.class))
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("services: " + e.getMessage(), e);

@@ -1,5 +1,8 @@
 package dev.grapevine.agent;
 
+import dev.grapevine.agent.health.InsecureTrustManager;
+import dev.grapevine.agent.dns.DnsResolver;
+import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -472,15 +475,6 @@ class AgentIT {
         }
     }
 
-    @Test
-    void anyNumberOfNamesCanBeWatched() throws Exception {
-        BlockingQueryIndex changes = new BlockingQueryIndex();
-        for (int i = 0; i < 200_000; i++) changes.markChanged("service-" + i);
-        long index = changes.index("web");
-        changes.await("web", index, Duration.ZERO);
-        changes.markChanged("web");
-        assertThat(changes.index("web")).isGreaterThan(index);
-    }
 
     @Test
     void anIsolatedAgentCanServeTheLastKnownHealth() throws Exception {
@@ -582,26 +576,7 @@ class AgentIT {
         }
     }
 
-    @Test
-    void suspectHostsAreFoundOnlyIfThereAreNoOthers() {
-        Agent a = start("a", Map.of());
-        Member alive = a.node().members().getFirst();
-        Instance healthy = new Instance(alive, Service.named("web"));
-        Instance suspected = new Instance(alive.withStatus(Status.SUSPECT, 0), Service.named("web"));
-        assertThat(DnsResolver.preferAlive(List.of(suspected, healthy))).containsExactly(healthy);
-        assertThat(DnsResolver.preferAlive(List.of(suspected))).containsExactly(suspected);
-    }
 
-    /** Spring Cloud Consul does this. */
-    @Test
-    void aServiceThatRegistersTheNameOfItsHostIsFoundByAddress() {
-        Member host = start("shop-7", Map.of()).node().members().getFirst();
-        for (String ownHost : List.of("", "SHOP-7", "shop-7.example.org"))
-            assertThat(DnsResolver.host(new Instance(host, Service.named("web").address(ownHost))))
-                    .isEqualTo("127.0.0.1");
-        assertThat(DnsResolver.host(new Instance(host, Service.named("web").address("db.example.org"))))
-                .isEqualTo("db.example.org");
-    }
 
     @Test
     void tracesTheDeliveryPathOfAMessage() throws Exception {

@@ -1,139 +1,154 @@
 package dev.grapevine.agent.http;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import io.javalin.compression.CompressionStrategy;
 import dev.grapevine.core.Address;
+import io.javalin.Javalin;
+import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.net.URL;
+import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The HTTP port of an agent or a tap: the JDK's server, with a thread for each request, since many are held for minutes. */
+/**
+ * The HTTP server of an agent or an inspector: Javalin on Jetty. Each request runs on its own virtual thread, since
+ * blocking queries and event streams stay open for minutes.
+ */
 public final class ApiServer implements AutoCloseable {
-    /** Answers requests; returns null for those of others. */
-    @FunctionalInterface
-    public interface Part {
-        @Nullable
-        Response answer(Request request) throws Exception;
-    }
-
-    /** The page loads nothing from elsewhere, and no other page shows it in a frame of its own. */
-    private static final String PAGES =
-            "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
-
-    private static final int MOST_WAITING = 1_000; // connections that come at the same moment; others wait for a second
-
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
+    private static final int ACCEPT_BACKLOG = 1_000;
+    private static final int MAX_CONNECTIONS = 10_000;
+    private static final int MAX_HEADER_BYTES = 32 * 1024;
 
-    static {
-        // Answers have a head and a body: without this the body may wait 40 ms for a confirmation.
-        setUnlessGiven("sun.net.httpserver.nodelay", "true");
-        // A client that never ends its request, or comes again and again, does not keep others out for ever.
-        setUnlessGiven("sun.net.httpserver.maxReqTime", "60"); // seconds
-        setUnlessGiven("jdk.httpserver.maxConnections", "10000");
-        setUnlessGiven("sun.net.httpserver.maxReqHeaderSize", "32768"); // bytes, which strangers could send on each
-        // Services report their health every 10 or 30 seconds. A connection that is closed just then loses a report.
-        setUnlessGiven("sun.net.httpserver.idleInterval", "300"); // seconds
-        setUnlessGiven("sun.net.httpserver.maxIdleConnections", "10000");
+    /**
+     * The time limits of a connection.
+     *
+     * @param request for receiving a whole request, against slowloris attacks
+     * @param idle between requests
+     */
+    record Timeouts(Duration request, Duration idle) {
+        /** Services send TTL updates every 10 to 30 s, and one is lost if its connection is closed just then. */
+        static final Timeouts DEFAULT = new Timeouts(Duration.ofMinutes(1), Duration.ofMinutes(5));
     }
 
-    private static void setUnlessGiven(String property, String value) {
-        if (System.getProperty(property) == null) System.setProperty(property, value);
-    }
+    private final ExecutorService requestThreads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Timeouts timeouts;
+    private final Javalin javalin;
+    private final String address;
 
-    private final HttpServer server;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final AuthFilter gate;
-    private final EventStream events;
-    private final Part[] parts;
-
-    /** @param tls null for HTTP without TLS */
-    public ApiServer(
-            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter gate, EventStream events, Part... parts)
+    /**
+     * Binds the address and starts serving.
+     *
+     * @param tls null for plain HTTP
+     * @throws java.net.BindException if the address is in use
+     */
+    public ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes)
             throws IOException {
-        this.gate = gate;
-        this.events = events;
-        this.parts = parts;
-        if (tls == null) server = HttpServer.create(address, MOST_WAITING);
-        else {
-            HttpsServer secure = HttpsServer.create(address, MOST_WAITING);
-            secure.setHttpsConfigurator(new HttpsConfigurator(tls));
-            server = secure;
-        }
-        server.setExecutor(threads);
-        server.createContext("/", this::handle);
-        server.start();
+        this(address, tls, auth, routes, Timeouts.DEFAULT);
     }
 
-    /** As clients write it. */
-    public String address() {
-        InetSocketAddress bound = server.getAddress();
-        return (server instanceof HttpsServer ? "https://" : "http://")
-                + Address.of(bound.getAddress().getAddress(), bound.getPort());
-    }
-
-    private void handle(HttpExchange exchange) {
-        try (exchange) {
-            Response answer;
-            try {
-                gate.check(exchange);
-                Request request = new Request(exchange);
-                if (request.method.equals("GET") && request.path.equals(EventStream.PATH)) {
-                    follow(exchange);
-                    return;
-                }
-                answer = answer(request);
-            } catch (HttpException refusal) {
-                answer = Response.text(refusal.status, refusal.getMessage() + "\n");
-            } catch (InterruptedException stop) {
-                Thread.currentThread().interrupt();
-                answer = Response.text(503, "this program stops\n");
-            } catch (Exception fault) {
-                LOG.warn("{} {} failed", exchange.getRequestMethod(), exchange.getRequestURI(), fault);
-                answer = Response.text(500, fault + "\n");
-            }
-            send(exchange, answer);
-        } catch (IOException gone) {
-            LOG.debug("a client went away: {}", gone.toString());
-        }
-    }
-
-    private void follow(HttpExchange exchange) {
+    ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, Timeouts timeouts)
+            throws IOException {
+        this.timeouts = timeouts;
+        ServerSocketChannel channel = ServerSocketChannel.open();
         try {
-            events.stream(exchange);
-        } catch (IOException gone) {
-            LOG.debug("a client no longer follows the events: {}", gone.toString());
+            channel.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, ACCEPT_BACKLOG);
+            InetSocketAddress bound = (InetSocketAddress) channel.getLocalAddress();
+            this.address = (tls == null ? "http://" : "https://") + Address.of(bound.getAddress().getAddress(), bound.getPort());
+            this.javalin = Javalin.start(config -> {
+                configureServer(config, channel, tls);
+                configureRoutes(config, auth, routes);
+            });
+        } catch (IOException | RuntimeException e) {
+            channel.close();
+            throw e;
         }
     }
 
-    private Response answer(Request request) throws Exception {
-        for (Part part : parts) {
-            Response answer = part.answer(request);
-            if (answer != null) return answer;
-        }
-        return Response.text(404, "there is no " + request.method + " /" + request.rest(0) + "\n");
+    private void configureServer(JavalinConfig config, ServerSocketChannel channel, @Nullable SSLContext tls) {
+        config.startup.showJavalinBanner = false;
+        config.startup.showOldJavalinVersionWarning = false;
+        config.startup.startupWatcherEnabled = false;
+        config.http.compressionStrategy = CompressionStrategy.NONE;
+        QueuedThreadPool threads = new QueuedThreadPool();
+        threads.setName("http");
+        threads.setMinThreads(2);
+        threads.setVirtualThreadsExecutor(requestThreads);
+        config.jetty.threadPool = threads;
+        config.jetty.addConnector((server, http) -> connector(server, http, channel, tls));
+        // Keys and ids may contain "//", "%2F" and dot segments. This is safe because no path names a file.
+        config.jetty.modifyHttpConfiguration(http -> http.setUriCompliance(UriCompliance.UNSAFE));
+        config.jetty.modifyServletContextHandler(handler -> handler.getServletHandler().setDecodeAmbiguousURIs(true));
     }
 
-    private static void send(HttpExchange exchange, Response answer) throws IOException {
-        exchange.getResponseHeaders().set("Content-Type", answer.type());
-        answer.headers().forEach(exchange.getResponseHeaders()::set);
-        exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");
-        if (answer.type().startsWith("text/html")) exchange.getResponseHeaders().set("Content-Security-Policy", PAGES);
-        boolean head = exchange.getRequestMethod().equals("HEAD");
-        boolean empty = head || answer.body().length == 0;
-        exchange.sendResponseHeaders(answer.status(), empty ? -1 : answer.body().length);
-        if (!empty) exchange.getResponseBody().write(answer.body());
+    private ServerConnector connector(Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable SSLContext tls) {
+        http.setRequestHeaderSize(MAX_HEADER_BYTES);
+        HttpConnectionFactory factory = new HttpConnectionFactory(http);
+        ServerConnector connector;
+        if (tls == null) connector = new ServerConnector(server, factory);
+        else {
+            SslContextFactory.Server ssl = new SslContextFactory.Server();
+            ssl.setSslContext(tls);
+            // Clients usually connect by IP address, which Jetty's SNI host check would reject.
+            http.addCustomizer(new SecureRequestCustomizer(false));
+            connector = new ServerConnector(server, ssl, factory);
+        }
+        connector.setIdleTimeout(timeouts.idle().toMillis());
+        server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, connector));
+        server.addBean(new RequestTimeout(connector, timeouts.request()));
+        try {
+            connector.open(channel);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return connector;
+    }
+
+    private static void configureRoutes(JavalinConfig config, AuthFilter auth, List<Route> routes) {
+        config.router.ignoreTrailingSlashes = false;
+        config.routes.before(auth::check);
+        for (Route route : routes) route.addTo(config);
+        new Route(Route.Methods.ANY, "/<path>", context -> {
+                    throw new HttpException(404, "not found: " + context.method() + " " + context.path());
+                })
+                .addTo(config);
+        config.routes.exception(Exception.class, (failure, context) -> toResponse(failure, context).writeTo(context));
+    }
+
+    private static Response toResponse(Exception failure, Context context) {
+        if (failure instanceof HttpException error) return Response.text(error.status, error.getMessage() + "\n");
+        if (failure instanceof InterruptedException) return Response.text(503, "shutting down\n");
+        LOG.warn("{} {} failed", context.method(), context.path(), failure);
+        return Response.text(500, failure + "\n");
+    }
+
+    /** Returns the base URL, such as {@code http://127.0.0.1:8500}. */
+    public String address() {
+        return address;
     }
 
     @Override
     public void close() {
-        server.stop(0);
-        threads.shutdownNow();
+        javalin.stop();
+        requestThreads.shutdownNow();
     }
 }

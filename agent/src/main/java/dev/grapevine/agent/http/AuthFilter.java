@@ -1,7 +1,6 @@
 package dev.grapevine.agent.http;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
+import io.javalin.http.Context;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -46,27 +45,27 @@ public final class AuthFilter {
      *
      * @throws HttpException 401 or 403 if it is not allowed
      */
-    void check(HttpExchange exchange) {
+    void check(Context context) {
         if (token != null) {
-            if (!isToken(exchange.getRequestHeaders().getFirst("X-Consul-Token"))
-                    && !isToken(credential(exchange.getRequestHeaders().getFirst("Authorization")))) {
-                boolean dashboard = exchange.getRequestURI().getPath().equals("/");
-                if (dashboard) exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"Grapevine\"");
+            if (!isToken(context.header("X-Consul-Token"))
+                    && !isToken(credential(context.header("Authorization")))) {
+                boolean dashboard = context.path().equals("/");
+                if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
                 throw new HttpException(
                         dashboard ? 401 : 403,
                         "missing or invalid token: send it as X-Consul-Token, a bearer token or the basic auth password");
             }
         } else {
-            String host = host(exchange.getRequestHeaders().getFirst("Host"));
+            String host = host(context.header("Host"));
             if (!isAllowedHost(host))
                 throw new HttpException(
                         403, "unknown host '" + host + "': use an IP address, or add it to http.names");
         }
-        String origin = exchange.getRequestHeaders().getFirst("Origin");
-        String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
+        String origin = context.header("Origin");
+        String site = context.header("Sec-Fetch-Site");
         boolean crossSite = origin != null
-                ? !origin.equals((exchange instanceof HttpsExchange ? "https://" : "http://")
-                        + exchange.getRequestHeaders().getFirst("Host"))
+                ? !origin.equals((context.req().isSecure() ? "https://" : "http://")
+                        + context.header("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.http;
 
+import java.util.List;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -11,29 +12,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The dashboard, which loads nothing from other hosts, and the OpenAPI description of the endpoints that it reads. */
-public final class Dashboard implements ApiServer.Part {
+public final class Dashboard  {
     private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
     private static final String PAGE = DIRECTORY + "index.html";
 
-    /** The resource at a path; null if there is none. */
-    private static @Nullable String resource(String path) {
-        return switch (path) {
-            case "", "ui", "ui/" -> PAGE; // Consul has its own at ui
-            case "v1/openapi.json" -> DIRECTORY + "openapi.json";
-            case "ui/theme.css" -> DIRECTORY + "theme.css";
-            case "ui/page.css" -> DIRECTORY + "page.css";
-            case "ui/page.js" -> DIRECTORY + "page.js";
-            case "ui/uplot.css" -> UPLOT + "uPlot.min.css";
-            case "ui/uplot.js" -> UPLOT + "uPlot.iife.min.js";
-            default -> null;
-        };
+    /** The class path resource behind each URL path. */
+    private static final Map<String, String> RESOURCES = Map.of(
+            "/", PAGE,
+            "/ui", PAGE, // where Consul has its UI
+            "/v1/openapi.json", DIRECTORY + "openapi.json",
+            "/ui/theme.css", DIRECTORY + "theme.css",
+            "/ui/page.css", DIRECTORY + "page.css",
+            "/ui/page.js", DIRECTORY + "page.js",
+            "/ui/uplot.css", UPLOT + "uPlot.min.css",
+            "/ui/uplot.js", UPLOT + "uPlot.iife.min.js");
+
+    private Dashboard() {}
+
+    /** Returns the routes of the static files. */
+    public static List<Route> routes() {
+        return RESOURCES.entrySet().stream()
+                .map(file -> Route.route(Route.Methods.GET, file.getKey(), request -> serve(file.getValue())))
+                .toList();
     }
 
-    @Override
-    public @Nullable Response answer(Request request) {
-        String resource = request.method.equals("GET") ? resource(request.rest(0)) : null;
-        if (resource == null) return null;
+    private static Response serve(String resource) {
         String type = switch (resource.substring(resource.lastIndexOf('.') + 1)) {
             case "html" -> "text/html; charset=utf-8";
             case "css" -> "text/css";
@@ -56,8 +60,8 @@ public final class Dashboard implements ApiServer.Part {
                                 ? "<style>" + text(tag.group(1)) + "</style>"
                                 : tag.group(2) + ">" + text(tag.group(3)) + "</script>"));
         // Names and tags are untrusted and must not close the script element.
-        String data = Json.text(responses).replace("<", "\\u003c");
-        return page.replace("</main>", "</main>\n<script id=\"saved\" type=\"application/json\">" + data + "</script>");
+        String data = Json.writeString(responses).replace("<", "\\u003c");
+        return page.replace("</main>", "</main>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>");
     }
 
     private static String read(String resource) {
@@ -70,6 +74,6 @@ public final class Dashboard implements ApiServer.Part {
     }
 
     private static String text(String path) {
-        return read(Objects.requireNonNull(resource(path)));
+        return read(Objects.requireNonNull(RESOURCES.get("/" + path)));
     }
 }

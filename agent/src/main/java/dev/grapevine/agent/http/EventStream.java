@@ -1,6 +1,7 @@
 package dev.grapevine.agent.http;
 
-import com.sun.net.httpserver.HttpExchange;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -11,15 +12,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /** Streams cluster events to browsers and {@code curl} as server-sent events. */
-public final class EventStream {
-    static final List<String> PATH = List.of("v1", "events");
+public final class EventStream implements Handler {
     private static final int MAX_RECENT = 256;
     private static final int MAX_SUBSCRIBERS = 100;
     private static final int MAX_BACKLOG = 1_000; // per subscriber; a slower one is disconnected
 
     private record Entry(long id, String type, ClusterEvent event) {
         String text() {
-            return "id: " + id + "\nevent: " + type + "\ndata: " + Json.text(event) + "\n\n";
+            return "id: " + id + "\nevent: " + type + "\ndata: " + Json.writeString(event) + "\n\n";
         }
     }
 
@@ -42,9 +42,9 @@ public final class EventStream {
     /**
      * Adds a subscriber and replays the recent events, starting after its {@code Last-Event-ID} if it is reconnecting.
      */
-    private synchronized ArrayBlockingQueue<Entry> subscribe(HttpExchange exchange) {
+    private synchronized ArrayBlockingQueue<Entry> subscribe(Context context) {
         if (subscribers.size() >= MAX_SUBSCRIBERS) throw new HttpException(429, "too many event subscribers");
-        String header = exchange.getRequestHeaders().getFirst("Last-Event-ID");
+        String header = context.header("Last-Event-ID");
         long lastSeenId = header != null && header.matches("[0-9]{1,18}") ? Long.parseLong(header) : 0;
         ArrayBlockingQueue<Entry> queue = new ArrayBlockingQueue<>(MAX_BACKLOG);
         for (Entry entry : recent) if (entry.id() > lastSeenId) queue.add(entry);
@@ -53,12 +53,12 @@ public final class EventStream {
     }
 
     /** Streams events until the client disconnects or falls too far behind. */
-    void stream(HttpExchange exchange) throws IOException {
-        ArrayBlockingQueue<Entry> queue = subscribe(exchange);
-        try (OutputStream out = exchange.getResponseBody()) {
-            exchange.getResponseHeaders().set("Content-Type", "text/event-stream");
-            exchange.getResponseHeaders().set("Cache-Control", "no-store");
-            exchange.sendResponseHeaders(200, 0);
+    @Override public void handle(Context context) {
+        ArrayBlockingQueue<Entry> queue = subscribe(context);
+        try (OutputStream out = context.res().getOutputStream()) {
+            context.header("Content-Type", "text/event-stream");
+            context.header("Cache-Control", "no-store");
+            
             out.write(": cluster events\n\n".getBytes(StandardCharsets.UTF_8));
             out.flush();
             while (subscribers.contains(queue)) {
@@ -66,7 +66,9 @@ public final class EventStream {
                 out.write((next == null ? ":\n\n" : next.text()).getBytes(StandardCharsets.UTF_8));
                 out.flush();
             }
-        } catch (InterruptedException e) {
+        } catch (IOException disconnected) {
+// The usual end of a stream.
+} catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             subscribers.remove(queue);

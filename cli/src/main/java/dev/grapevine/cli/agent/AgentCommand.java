@@ -81,6 +81,8 @@ public final class AgentCommand implements Callable<Integer> {
         Settings settings = output.validated(loader);
         if (printConfig) return print(settings);
 
+        // Other commands silence the node's log (simplelogger.properties); a daemon needs it.
+        System.getProperties().putIfAbsent("org.slf4j.simpleLogger.log.dev.grapevine.Grapevine", "info");
         Agent agent = output.validated(() -> Agent.start(settings));
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         Signals.on("HUP", () -> reload(agent, settings, loader));

@@ -1,130 +1,125 @@
 package dev.grapevine.cli.inspect;
 
-import static dev.grapevine.agent.http.Json.object;
-
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.EventStream;
 import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.MemberEvidence;
 import dev.grapevine.agent.http.ReloadingKeyStore;
 import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
-import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+import dev.grapevine.agent.http.Route;
+import dev.grapevine.agent.http.ServerStatus;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the questions of the agent's page from the last look of a tap. It cannot change anything. */
-final class InspectorApi implements ApiServer.Part {
+import static dev.grapevine.agent.http.Route.Methods.GET;
+import static dev.grapevine.agent.http.Route.Methods.READ;
+import static dev.grapevine.agent.http.Route.route;
+
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+
+/** Serves the agent's dashboard, read-only, from the latest snapshot of an inspected cluster. */
+final class InspectorApi {
     private final EventStream events = new EventStream();
     private volatile @Nullable InspectionSnapshot latest;
-    private volatile @Nullable String problem;
+    private volatile @Nullable String error;
 
     /**
-     * Opens the port.
+     * Starts the HTTP server.
      *
-     * @param variables has the settings below {@code http} of an agent, such as {@code GRAPEVINE_HTTP_TOKEN}
-     * @throws IllegalArgumentException with a sentence for the user if a setting is wrong
+     * @param environment supplies the agent's {@code http} settings, such as {@code GRAPEVINE_HTTP_TOKEN}
+     * @throws IllegalArgumentException if a setting is invalid
      */
-    ApiServer listen(InetSocketAddress address, Map<String, String> variables) throws IOException {
-        String token = variables.getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
-        AuthFilter.checkProtected(address, token, "true".equals(variables.get("GRAPEVINE_HTTP_OPEN")));
-        Set<String> names = new HashSet<>(AuthFilter.localHostNames());
-        names.addAll(List.of(variables.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
-        String chain = variables.getOrDefault("GRAPEVINE_HTTP_CERTIFICATE", "");
-        String key = variables.getOrDefault("GRAPEVINE_HTTP_PRIVATE_KEY", "");
-        return new ApiServer(
-                address,
-                chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key)),
-                new AuthFilter(token.isEmpty() ? null : token, names),
-                events,
-                new Dashboard(),
-                this);
+    ApiServer listen(InetSocketAddress address, Map<String, String> environment) throws IOException {
+        String token = environment.getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
+        AuthFilter.checkProtected(address, token, "true".equals(environment.get("GRAPEVINE_HTTP_OPEN")));
+        Set<String> hostNames = new HashSet<>(AuthFilter.localHostNames());
+        hostNames.addAll(List.of(environment.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
+        String chain = environment.getOrDefault("GRAPEVINE_HTTP_CERTIFICATE", "");
+        String key = environment.getOrDefault("GRAPEVINE_HTTP_PRIVATE_KEY", "");
+        SSLContext tls = chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key));
+        return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes());
     }
 
-    /** Takes the next look, and tells those that follow the events what is new in it. */
-    void update(InspectionSnapshot view) {
+    private List<Route> routes() {
+        List<Route> routes = new ArrayList<>(List.of(
+                route(READ, "/v1/state", request -> Response.json(status(requireSnapshot(), error))),
+                route(READ, "/v1/members", request -> Response.json(requireSnapshot().members())),
+                route(READ, "/v1/views", request -> Response.json(requireSnapshot().views())),
+                route(READ, "/v1/why/<member>", this::why),
+                new Route(GET, "/v1/events", events)));
+        routes.addAll(Dashboard.routes());
+        return routes;
+    }
+
+    /** Replaces the snapshot, and publishes the events that the previous one did not contain. */
+    void update(InspectionSnapshot snapshot) {
         InspectionSnapshot previous = latest;
-        latest = view;
-        problem = null;
+        latest = snapshot;
+        error = null;
         Set<ClusterEvent> published = new HashSet<>(previous == null ? List.of() : previous.events());
-        Set<String> members = view.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
-        if (previous != null) for (MemberInfo each : previous.members()) members.add(each.name());
-        for (ClusterEvent each : view.events())
-            if (!published.contains(each)) events.publish(members.contains(each.subject()) ? "member" : "event", each);
+        Set<String> members = snapshot.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
+        if (previous != null) for (MemberInfo member : previous.members()) members.add(member.name());
+        for (ClusterEvent event : snapshot.events())
+            if (!published.contains(event)) events.publish(members.contains(event.subject()) ? "member" : "event", event);
     }
 
-    /** A look has failed. The one before it stays, and the page says that it is old. */
+    /** Records a failed poll. The previous snapshot is still served, marked as stale. */
     void failed(String reason) {
-        problem = reason + "; this is the last that was seen.";
+        error = reason + "; showing the last snapshot.";
     }
 
-    @Override
-    public @Nullable Response answer(Request request) {
-        if (!request.part(0).equals("v1")) return null;
-        request.checkReads();
-        InspectionSnapshot view = latest;
-        if (view == null) throw new HttpException(503, "the cluster has not answered yet");
-        return switch (request.part(1)) {
-            case "state" -> Response.json(state(view, problem));
-            case "members" -> Response.json(view.members());
-            case "views" -> Response.json(view.views());
-            case "why" -> {
-                String name = request.rest(2);
-                for (MemberInfo each : view.members())
-                    if (each.name().equals(name)) yield Response.json(why(view, each));
-                throw new HttpException(404, "there is no member '" + name + "'");
-            }
-            default -> null;
-        };
+    private InspectionSnapshot requireSnapshot() {
+        InspectionSnapshot snapshot = latest;
+        if (snapshot == null) throw new HttpException(503, "the cluster has not responded yet");
+        return snapshot;
     }
 
-    /** The page with all answers inside. */
-    static String report(InspectionSnapshot view) {
-        Map<String, Object> answers = object(
-                "time", Instant.now().toString(),
-                "state", state(view, null),
-                "members", view.members(),
-                "views", view.views(),
-                "events", view.events());
-        for (MemberInfo each : view.members()) answers.put("why/" + each.name(), why(view, each));
-        return Dashboard.standalone(answers);
+    private Response why(Request request) {
+        InspectionSnapshot snapshot = requireSnapshot();
+        String name = request.pathParam();
+        for (MemberInfo member : snapshot.members()) if (member.name().equals(name)) return Response.json(evidence(snapshot, member));
+        throw new HttpException(404, "unknown member '" + name + "'");
     }
 
-    private static Map<String, Object> state(InspectionSnapshot view, @Nullable String problem) {
-        return object(
-                "system",
-                view.system(),
-                "asked",
-                view.source(),
-                "remarks",
-                view.warnings(),
-                "ready",
-                true,
-                "cutOffSince",
-                null,
-                "problem",
-                problem);
+    /** Returns the dashboard as one HTML file, with the snapshot embedded. */
+    static String report(InspectionSnapshot snapshot) {
+        Map<String, Object> responses = new LinkedHashMap<>();
+        responses.put("time", Instant.now().toString());
+        responses.put("state", status(snapshot, null));
+        responses.put("members", snapshot.members());
+        responses.put("views", snapshot.views());
+        responses.put("events", snapshot.events());
+        for (MemberInfo member : snapshot.members()) responses.put("why/" + member.name(), evidence(snapshot, member));
+        return Dashboard.standalone(responses);
     }
 
-    private static Map<String, Object> why(InspectionSnapshot view, MemberInfo member) {
-        List<String> evidence = new ArrayList<>();
-        for (ClusterEvent each : view.events())
-            if (each.subject().equals(member.name()) && !each.time().isEmpty())
-                evidence.add("at " + each.time() + " " + each.kind() + ": " + each.message()
-                        + each.evidence().stream().map(fact -> "; " + fact).collect(Collectors.joining()));
-        evidence.add("the last look by way of " + view.source() + " finds it " + member.status());
-        evidence.addAll(view.reportsOn(member.name()));
-        return object("member", member.name(), "evidence", evidence);
+    private static ServerStatus status(InspectionSnapshot snapshot, @Nullable String error) {
+        return new ServerStatus(snapshot.system(), snapshot.source(), snapshot.warnings(), true, null, error);
+    }
+
+    private static MemberEvidence evidence(InspectionSnapshot snapshot, MemberInfo member) {
+        List<String> lines = new ArrayList<>();
+        for (ClusterEvent event : snapshot.events())
+            if (event.subject().equals(member.name()) && !event.time().isEmpty())
+                lines.add("at " + event.time() + " " + event.kind() + ": " + event.message()
+                        + event.evidence().stream().map(item -> "; " + item).collect(Collectors.joining()));
+        lines.add(member.status() + " in the latest snapshot from " + snapshot.source());
+        lines.addAll(snapshot.reportsOn(member.name()));
+        return new MemberEvidence(member.name(), lines);
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.cli.output;
 
+import dev.grapevine.core.GoDuration;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;
@@ -88,7 +89,7 @@ public final class Numbers {
         @Override
         public Duration convert(String text) {
             try {
-                long nanos = dev.grapevine.core.GoDuration.parse(text.toLowerCase(Locale.ROOT));
+                long nanos = GoDuration.parse(text.toLowerCase(Locale.ROOT));
                 if (nanos >= 0) return Duration.ofNanos(nanos);
             } catch (IllegalArgumentException malformed) {
                 /* reported below */

@@ -46,7 +46,7 @@ public final class Page {
 
     /** Adds a green or red line that states the outcome. */
     public Page outcome(boolean success, String message) {
-        body.append("<p class=\"verdict ").append(success ? "good" : "bad").append("\">");
+        body.append("<p class=\"outcome ").append(success ? "good" : "bad").append("\">");
         body.append(escapeHtml(message)).append("</p>\n");
         return plain(success ? Output.green(message) : Output.red(message));
     }
@@ -327,8 +327,8 @@ public final class Page {
             Map<String, Object> json = new LinkedHashMap<>();
             json.put("name", line.name());
             json.put("dashed", line.dashed());
-            if (line.min() != null) json.put("least", line.min());
-            if (line.max() != null) json.put("most", line.max());
+            if (line.min() != null) json.put("min", line.min());
+            if (line.max() != null) json.put("max", line.max());
             List<@Nullable Double> values = new ArrayList<>(line.values().length);
             for (double value : line.values()) values.add(Double.isNaN(value) ? null : value);
             json.put("values", values);

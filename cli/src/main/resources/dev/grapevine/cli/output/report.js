@@ -1,21 +1,21 @@
-// Draws the data in the page. Fetches nothing.
+// Draws the charts from the data embedded in the report.
 (() => {
   const drawings = JSON.parse(document.getElementById("data").textContent);
   const style = name => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
-  const colours = () => ["--a", "--b", "--c", "--dim"].map(style);
+  const colors = () => ["--a", "--b", "--c", "--dim"].map(style);
   const number = v => v == null ? "–" : Math.abs(v) >= 1000 ? Math.round(v).toLocaleString("en")
     : Math.abs(v) >= 10 || v === Math.round(v) ? +v.toFixed(1) + "" : +v.toPrecision(3) + "";
 
   // The legend shows values while the pointer is on the chart, and only the names otherwise.
-  const pointed = (u, v, series, i) => i == null ? "" : number(v);
+  const legendValue = (u, v, series, i) => i == null ? "" : number(v);
 
   function chart(place, drawing) {
-    const shades = colours();
+    const shades = colors();
     const axis = { stroke: style("--dim"), font: "12px system-ui, sans-serif", labelFont: "13px system-ui, sans-serif",
       grid: { stroke: style("--line"), width: 1 }, ticks: { stroke: style("--line"), width: 1 } };
     const bars = drawing.kind === "bars";
     const x = drawing.x;
-    const whole = x.every(Number.isInteger);
+    const integral = x.every(Number.isInteger);
     const step = x.length > 1 ? x[1] - x[0] : 1;
     const suffix = drawing.unit === "%" ? " %" : "";
     const lines = [], bands = [], values = [];
@@ -23,24 +23,24 @@
       const shade = shades[i % shades.length];
       values.push(line.values);
       lines.push({ label: line.name, stroke: shade, width: 2.5, dash: line.dashed ? [7, 5] : undefined,
-        fill: bars ? shade + "99" : undefined, value: pointed,
+        fill: bars ? shade + "99" : undefined, value: legendValue,
         paths: bars ? uPlot.paths.bars({ size: [0.85, 60] }) : undefined, points: { show: !bars && x.length < 30 } });
-      if (!line.least) return;
+      if (!line.min) return;
       bands.push({ series: [lines.length + 2, lines.length + 1], fill: shade + "2e" });
-      for (const edge of [line.least, line.most]) {
+      for (const edge of [line.min, line.max]) {
         values.push(edge);
         lines.push({ label: "", stroke: "transparent", width: 0, points: { show: false }, class: "edge" });
       }
     });
     const options = {
       width: place.clientWidth, height: 320,
-      scales: { x: { time: false, range: (u, least, most) => bars ? [Math.min(x[0] - step, drawing.from ?? Infinity), x[x.length - 1] + step] : least === most ? [least - 1, most + 1] : [least, most] },
-                y: { range: (u, least, most) => [Math.min(0, least), most > 0 ? most * 1.06 : 1] } },
-      axes: [{ ...axis, label: drawing.xName, labelSize: 22, incrs: whole ? [0, 1, 2, 3, 4, 5, 6, 7, 8].flatMap(p => [1, 2, 5].map(f => f * 10 ** p)) : undefined, values: (u, ticks) => ticks.map(number) },
+      scales: { x: { time: false, range: (u, min, max) => bars ? [Math.min(x[0] - step, drawing.from ?? Infinity), x[x.length - 1] + step] : min === max ? [min - 1, max + 1] : [min, max] },
+                y: { range: (u, min, max) => [Math.min(0, min), max > 0 ? max * 1.06 : 1] } },
+      axes: [{ ...axis, label: drawing.xName, labelSize: 22, incrs: integral ? [0, 1, 2, 3, 4, 5, 6, 7, 8].flatMap(p => [1, 2, 5].map(f => f * 10 ** p)) : undefined, values: (u, ticks) => ticks.map(number) },
              { ...axis, size: 64, values: (u, ticks) => ticks.map(tick => number(tick) + suffix) }],
       cursor: { drag: { x: true, y: false } },
       bands,
-      series: [{ label: drawing.xName, value: pointed }, ...lines]
+      series: [{ label: drawing.xName, value: legendValue }, ...lines]
     };
     const plot = new uPlot(options, [x, ...values], place);
     return () => plot.setSize({ width: place.clientWidth, height: 320 });
@@ -89,7 +89,7 @@
     const canvas = document.createElement("canvas");
     canvas.className = "tree";
     const scale = devicePixelRatio || 1;
-    const pen = canvas.getContext("2d");
+    const context = canvas.getContext("2d");
     let size = 0, radius = 0;
     function fit() {
       size = Math.min(place.clientWidth, 640);
@@ -98,46 +98,46 @@
       canvas.style.width = canvas.style.height = size + "px";
     }
     const dot = Math.max(1.5, Math.min(5, 150 / Math.sqrt(count) / 2));
-    const spot = i => {
+    const position = i => {
       const r = radius * tree.ring[i] / tree.rings;
       return [size / 2 + r * Math.sin(tree.angle[i]), size / 2 - r * Math.cos(tree.angle[i])];
     };
     const row = document.createElement("div");
     row.className = "scrub";
     row.innerHTML = '<button type="button">Play</button><input type="range" min="0" max="1000" value="1000" aria-label="time"><output></output>';
-    const [button, slider, said] = row.children;
+    const [button, slider, caption] = row.children;
     function draw() {
       const now = first + (last - first) * slider.value / 1000;
-      let told = 0;
-      while (told < count && drawing.at[told] <= now + 1e-9) told++;
-      pen.setTransform(scale, 0, 0, scale, 0, 0);
-      pen.clearRect(0, 0, size, size);
-      pen.strokeStyle = style("--line");
-      pen.lineWidth = 1;
+      let reached = 0;
+      while (reached < count && drawing.at[reached] <= now + 1e-9) reached++;
+      context.setTransform(scale, 0, 0, scale, 0, 0);
+      context.clearRect(0, 0, size, size);
+      context.strokeStyle = style("--line");
+      context.lineWidth = 1;
       for (let r = 1; r <= tree.rings; r++) {
-        pen.beginPath();
-        pen.arc(size / 2, size / 2, radius * r / tree.rings, 0, 2 * Math.PI);
-        pen.stroke();
+        context.beginPath();
+        context.arc(size / 2, size / 2, radius * r / tree.rings, 0, 2 * Math.PI);
+        context.stroke();
       }
-      pen.globalAlpha = count > 500 ? 0.35 : 0.7;
-      pen.strokeStyle = style("--a");
-      for (let i = 0; i < told; i++) for (const child of tree.children[i]) {
-        if (child >= told) continue;
-        pen.beginPath();
-        pen.moveTo(...spot(i));
-        pen.lineTo(...spot(child));
-        pen.stroke();
+      context.globalAlpha = count > 500 ? 0.35 : 0.7;
+      context.strokeStyle = style("--a");
+      for (let i = 0; i < reached; i++) for (const child of tree.children[i]) {
+        if (child >= reached) continue;
+        context.beginPath();
+        context.moveTo(...position(i));
+        context.lineTo(...position(child));
+        context.stroke();
       }
-      pen.globalAlpha = 1;
+      context.globalAlpha = 1;
       for (let i = 0; i < count; i++) {
-        const [x, y] = spot(i);
-        const fresh = i < told && now - drawing.at[i] < (last - first) / 25;
-        pen.fillStyle = i >= told ? style("--line") : fresh ? style("--b") : style("--a");
-        pen.beginPath();
-        pen.arc(x, y, i < told ? dot : dot * 0.8, 0, 2 * Math.PI);
-        pen.fill();
+        const [x, y] = position(i);
+        const fresh = i < reached && now - drawing.at[i] < (last - first) / 25;
+        context.fillStyle = i >= reached ? style("--line") : fresh ? style("--b") : style("--a");
+        context.beginPath();
+        context.arc(x, y, i < reached ? dot : dot * 0.8, 0, 2 * Math.PI);
+        context.fill();
       }
-      said.textContent = `${number(now)} ${drawing.unit}: ${told.toLocaleString("en")} of ${drawing.nodes.toLocaleString("en")} know`;
+      caption.textContent = `${number(now)} ${drawing.unit}: ${reached.toLocaleString("en")} of ${drawing.nodes.toLocaleString("en")} reached`;
     }
     let playing = 0;
     function frame(before) {

@@ -80,7 +80,7 @@ public final class Browser implements AutoCloseable {
 
     private JsonNode call(String method, Map<String, Object> parameters) throws Exception {
         answer = new CompletableFuture<>();
-        Map<String, Object> message = Json.object("id", ++asked, "method", method, "params", parameters);
+        Map<String, Object> message = new java.util.HashMap<>(Map.of("id", ++asked, "method", method, "params", parameters));
         if (!session.isEmpty()) message.put("sessionId", session);
         socket.sendText(JsonMapper.shared().writeValueAsString(message), true);
         return answer.get(60, TimeUnit.SECONDS).path("result");

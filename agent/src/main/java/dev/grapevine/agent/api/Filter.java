@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.api;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;

@@ -1,8 +1,8 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.Registration.CheckSpec;
+import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.HttpException;
 import java.io.File;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * A health check of a local service. Its status changes once a result has repeated as often as the check's thresholds
  * require. Not thread-safe, except for {@link #run}.
  */
-final class HealthCheck {
+public final class HealthCheck {
     static final int MAX_OUTPUT_CHARS = 200; // characters; the output is replicated to all members
     private static final long OUTPUT_UPDATE_INTERVAL_NANOS = 60_000_000_000L; // between updates that change only the output
 
@@ -75,7 +75,7 @@ final class HealthCheck {
         this.output = spec.notes() == null ? "" : spec.notes();
     }
 
-    static Health parseHealth(@Nullable String text, Health defaultHealth) {
+    public static Health parseHealth(@Nullable String text, Health defaultHealth) {
         if (text == null || text.isEmpty()) return defaultHealth;
         try {
             return Health.valueOf(text.toUpperCase(Locale.ROOT));

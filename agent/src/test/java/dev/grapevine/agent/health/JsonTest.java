@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.LocalServices.StoredService;
-import dev.grapevine.agent.Registration.CheckSpec;
+import dev.grapevine.agent.health.LocalServices.StoredService;
+import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import java.math.BigInteger;
 import java.util.List;
@@ -43,35 +43,35 @@ class JsonTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ''                         | this is no JSON object
-            null                       | this is no JSON object
-            []                         | this is no JSON object
-            {} {}                      | this is more than one JSON value
-            {"Tags": [                 | this is no JSON: Unexpected end-of-input
-            {"Port": 4294967376}       | the field Port has a wrong value
-            {"Name": {}}               | the field Name has a wrong value
-            {"Tags": "a"}              | the field Tags has a wrong value
-            {"Check": {"Args": [[]]}}  | the field Check.Args has a wrong value
+            ''                         | expected a single JSON object
+            null                       | expected a single JSON object
+            []                         | expected a single JSON object
+            {} {}                      | invalid JSON: Trailing token
+            {"Tags": [                 | invalid JSON: Unexpected end-of-input
+            {"Port": 4294967376}       | invalid value for field Port
+            {"Name": {}}               | invalid value for field Name
+            {"Tags": "a"}              | invalid value for field Tags
+            {"Check": {"Args": [[]]}}  | invalid value for field Check.Args
             """)
-    void saysWhatIsWrong(String text, String sentence) {
-        assertThatIllegalArgumentException().isThrownBy(() -> read(text)).withMessageStartingWith(sentence);
+    void namesTheProblem(String text, String message) {
+        assertThatIllegalArgumentException().isThrownBy(() -> read(text)).withMessageStartingWith(message);
     }
 
     @Test
-    void refusesWhatIsNestedTooDeeply() {
+    void rejectsExcessiveNesting() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> read("[".repeat(1_000) + "]".repeat(1_000)))
+                .isThrownBy(() -> read("{\"Connect\": " + "[".repeat(1_000) + "]".repeat(1_000) + "}"))
                 .withMessageContaining("depth");
     }
 
-    /** Earlier versions wrote and read the file of services with Jackson's mapper. */
     @Test
-    void agreesWithJacksonsMapper() {
-        JsonMapper mapper = JsonMapper.shared();
-        StoredService[] saved = {new StoredService(read(WEB), null, List.of(new Check("id", "name", Health.WARNING, "\"slow\"\n")))};
-        assertThat(Json.read(mapper.writeValueAsBytes(saved), StoredService[].class)).isEqualTo(saved);
-        assertThat(mapper.readValue(Json.write(List.of(saved)), StoredService[].class)).isEqualTo(saved);
-        Object plain = Json.object("a", List.of(1, 2L, 0.5, Double.NaN, BigInteger.TEN.pow(19)), "b/", null, "c", true);
-        assertThat(Json.write(plain)).isEqualTo(mapper.writeValueAsBytes(plain));
+    void theFormatOfServicesJsonIsStable() throws Exception {
+        byte[] file;
+        try (var in = JsonTest.class.getResourceAsStream("services.json")) {
+            file = in.readAllBytes();
+        }
+        StoredService[] services = Json.read(file, StoredService[].class);
+        assertThat(services[0].checks().getFirst().health()).isEqualTo(Health.WARNING);
+        assertThat(new String(Json.write(services), UTF_8)).isEqualTo(new String(file, UTF_8));
     }
 }

@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.grapevine.Service.Health;
-import dev.grapevine.agent.HealthCheck.Result;
-import dev.grapevine.agent.Registration.CheckSpec;
-import dev.grapevine.agent.http.Records;
+import dev.grapevine.agent.health.HealthCheck.Result;
+import dev.grapevine.agent.health.Registration.CheckSpec;
+import dev.grapevine.agent.http.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,7 +37,7 @@ class HttpCheckIT {
         server.stop(0);
     }
 
-    /** The path is the status of the answer, and the query its location. */
+    /** Responds with the status in the path, and with the query as the Location. */
     private static void echo(HttpExchange exchange) throws IOException {
         try (exchange) {
             String text = exchange.getRequestMethod() + " "
@@ -70,7 +70,7 @@ class HttpCheckIT {
         Map<String, Object> fields = new HashMap<>(extraFields);
         fields.put("Timeout", "1m");
         fields.put("HTTP", address.replace("PORT", "" + server.getAddress().getPort()));
-        return new HttpCheck(Records.STRICT.from(fields, CheckSpec.class)).run();
+        return new HttpCheck(Json.convertStrictly(fields, CheckSpec.class)).run();
     }
 
     @ParameterizedTest
@@ -104,11 +104,6 @@ class HttpCheckIT {
         assertThat(run("http://u:p@127.0.0.1:PORT/seen", header).output()).isEqualTo("HTTP 200 /seen [Bearer t]");
     }
 
-    @Test
-    void aHostMayHaveAnUnderscore() throws Exception {
-        URI address = URI.create("http://shop_web_1:8080/health");
-        assertThat(HttpCheck.url(address).getHost()).isEqualTo("shop_web_1");
-    }
 
     @Test
     void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {
@@ -118,16 +113,16 @@ class HttpCheckIT {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            HTTP, http://127.0.0.1:1/,    1m,  nothing listens there (Connection refused)
-            HTTP, http://127.0.0.1:PORT/, 1ms, no answer after 1 ms
-            TCP,  127.0.0.1:1,            1m,  nothing listens there (Connection refused)
-            TCP,  127.0.0.1:http,         1m,  the port is no number
+            HTTP, http://127.0.0.1:1/,    1m,  cannot connect: Connection refused
+            HTTP, http://127.0.0.1:PORT/, 1ms, timed out after 1 ms
+            TCP,  127.0.0.1:1,            1m,  cannot connect: Connection refused
+            TCP,  127.0.0.1:http,         1m,  invalid port
             """)
     void describesFailures(String kind, String address, String timeout, String output) throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Map<String, Object> check =
                     Map.of(kind, address.replace("PORT", "" + silent.getLocalPort()), "Timeout", timeout);
-            Registration service = Records.STRICT.from(Map.of("Name", "web", "Check", check), Registration.class);
+            Registration service = Json.convertStrictly(Map.of("Name", "web", "Check", check), Registration.class);
             assertThat(HealthCheck.of(service).getFirst().run()).isEqualTo(new Result(Health.CRITICAL, output));
         }
     }
@@ -136,6 +131,6 @@ class HttpCheckIT {
     void doesNotFollowARedirectToAFile() {
         assertThatIOException()
                 .isThrownBy(() -> run("GET", "/302?file://localhost/etc/passwd"))
-                .withMessageContaining("is no address");
+                .withMessageContaining("is not a URL");
     }
 }

@@ -1,5 +1,8 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
+import dev.grapevine.core.GoDuration;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Service;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
@@ -15,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A service definition from a client or the configuration file, with Consul's field names. Most fields are optional.
  */
-record Registration(
+public record Registration(
         @Nullable String id,
         @Nullable String name,
         @Nullable List<String> tags,
@@ -26,44 +29,44 @@ record Registration(
         @Nullable CheckSpec check,
         @Nullable List<CheckSpec> checks) {
     /** The instance's weight in DNS SRV records, by its health. */
-    record Weights(@Nullable Integer passing, @Nullable Integer warning) {}
+    public record Weights(@Nullable Integer passing, @Nullable Integer warning) {}
 
     /** A check definition. Exactly one of {@code http}, {@code tcp}, {@code args} and {@code ttl} is set. */
-    record CheckSpec(
-            @Nullable String checkId,
+    public record CheckSpec(
+            @JsonAlias("check_id") @Nullable String checkId,
             @Nullable String id,
             @Nullable String name,
-            @Nullable String serviceId,
+            @JsonAlias("service_id") @Nullable String serviceId,
             @Nullable String status,
             @Nullable String notes,
             @Nullable String http,
             @Nullable String method,
             @Nullable Map<String, List<String>> header,
             @Nullable String body,
-            @Nullable Boolean tlsSkipVerify,
-            @Nullable Boolean disableRedirects,
+            @JsonAlias("tls_skip_verify") @Nullable Boolean tlsSkipVerify,
+            @JsonAlias("disable_redirects") @Nullable Boolean disableRedirects,
             @Nullable String tcp,
             @Nullable List<String> args,
             @Nullable String script,
             @Nullable String ttl,
             @Nullable String interval,
             @Nullable String timeout,
-            @Nullable Integer successBeforePassing,
-            @Nullable Integer failuresBeforeWarning,
-            @Nullable Integer failuresBeforeCritical,
-            @Nullable String deregisterCriticalServiceAfter,
+            @JsonAlias("success_before_passing") @Nullable Integer successBeforePassing,
+            @JsonAlias("failures_before_warning") @Nullable Integer failuresBeforeWarning,
+            @JsonAlias("failures_before_critical") @Nullable Integer failuresBeforeCritical,
+            @JsonAlias("deregister_critical_service_after") @Nullable String deregisterCriticalServiceAfter,
             @Nullable String grpc,
             @Nullable String udp,
             @Nullable String h2ping,
-            @Nullable String osService,
-            @Nullable String dockerContainerId,
-            @Nullable String aliasService,
-            @Nullable String aliasNode) {
+            @JsonAlias("os_service") @Nullable String osService,
+            @JsonAlias("docker_container_id") @Nullable String dockerContainerId,
+            @JsonAlias("alias_service") @Nullable String aliasService,
+            @JsonAlias("alias_node") @Nullable String aliasNode) {
         private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
         private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
         private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
-        boolean isEmpty() {
+        @JsonIgnore boolean isEmpty() {
             return http == null && tcp == null && ttl == null && command().isEmpty() && unsupportedTarget() == null;
         }
 
@@ -86,7 +89,7 @@ record Registration(
          *
          * @throws HttpException if this agent cannot or may not run the check
          */
-        void check(boolean allowScripts) {
+        void validate(boolean allowScripts) {
             if (unsupportedTarget() != null)
                 throw new HttpException(400, "unsupported check type: only HTTP, TCP, script and TTL checks are supported");
             int kinds = (isSet(http) ? 1 : 0)
@@ -104,7 +107,7 @@ record Registration(
             deregisterAfter();
         }
 
-        List<String> command() {
+        public List<String> command() {
             if (args != null && !args.isEmpty()) return args;
             return isSet(script) ? List.of("/bin/sh", "-c", String.valueOf(script)) : List.of();
         }
@@ -121,7 +124,7 @@ record Registration(
             return !parsed.isPositive() ? DEFAULT_TIMEOUT : parsed.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : parsed;
         }
 
-        Duration ttlDuration() { return parse("TTL", ttl); } Duration deregisterAfter() { return parse("DeregisterCriticalServiceAfter", deregisterCriticalServiceAfter); } /** Parses a duration field; returns zero if it is not set. */ private static Duration parse(String field, @Nullable String text) { if (text == null || text.isEmpty()) return Duration.ZERO; try { return Duration.ofNanos(dev.grapevine.core.GoDuration.parse(text)); } catch (IllegalArgumentException e) { throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + text + "'"); } } static boolean isSet(@Nullable String text) {
+        Duration ttlDuration() { return parse("TTL", ttl); } Duration deregisterAfter() { return parse("DeregisterCriticalServiceAfter", deregisterCriticalServiceAfter); } /** Parses a duration field; returns zero if it is not set. */ private static Duration parse(String field, @Nullable String text) { if (text == null || text.isEmpty()) return Duration.ZERO; try { return Duration.ofNanos(GoDuration.parse(text)); } catch (IllegalArgumentException e) { throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + text + "'"); } } public static boolean isSet(@Nullable String text) {
             return text != null && !text.isEmpty();
         }
     }
@@ -131,12 +134,12 @@ record Registration(
         return String.valueOf(name);
     }
 
-    String serviceId() {
+    public String serviceId() {
         return CheckSpec.isSet(id) ? String.valueOf(id) : serviceName();
     }
 
     /** Returns all checks, except the empty ones that some clients send as placeholders. */
-    List<CheckSpec> allChecks() {
+    public List<CheckSpec> allChecks() {
         List<CheckSpec> all = new ArrayList<>();
         if (check != null) all.add(check);
         all.addAll(Json.orEmpty(checks));

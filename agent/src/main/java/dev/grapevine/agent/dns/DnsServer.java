@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.dns;
 
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -25,7 +25,7 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 
 /** The agent's DNS server, over UDP and TCP (RFC 1035, RFC 6891, RFC 7766). */
-final class DnsServer implements AutoCloseable {
+public final class DnsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
     private static final int DEFAULT_UDP_BYTES = 512; // the limit without EDNS
     private static final int MAX_UDP_BYTES = 1_232; // avoids IP fragmentation on common networks
@@ -38,7 +38,7 @@ final class DnsServer implements AutoCloseable {
     private final ArrayBlockingQueue<Socket> openConnections = new ArrayBlockingQueue<>(MAX_CONNECTIONS); // oldest first
     private final ResponseRateLimiter rateLimiter = new ResponseRateLimiter(); // confined to the UDP thread
 
-    DnsServer(InetSocketAddress address, DnsResolver resolver) throws IOException {
+    public DnsServer(InetSocketAddress address, DnsResolver resolver) throws IOException {
         this.resolver = resolver;
         Sockets sockets = Sockets.bind(address);
         udpSocket = sockets.udpSocket();
@@ -68,7 +68,7 @@ final class DnsServer implements AutoCloseable {
         }
     }
 
-    int port() {
+    public int port() {
         return udpSocket.getLocalPort();
     }
 

@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.dns;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

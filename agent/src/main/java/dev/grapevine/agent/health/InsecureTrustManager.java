@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -12,10 +12,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * Accepts every certificate, for health checks with {@code TLSSkipVerify}. Being an extended trust manager, it also
  * turns off the JDK's host name verification.
  */
-final class InsecureTrustManager extends X509ExtendedTrustManager {
+public final class InsecureTrustManager extends X509ExtendedTrustManager {
     private InsecureTrustManager() {}
 
-    static SSLContext context() {
+    public static SSLContext context() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[] {new InsecureTrustManager()}, null);

@@ -1,11 +1,11 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.health;
 
 import dev.grapevine.Service;
 import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.ServiceRegistry;
 import dev.grapevine.WriteResult;
-import dev.grapevine.agent.Registration.CheckSpec;
+import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * The services of this host. Runs their checks, publishes changed results to the cluster, and persists the
  * registrations.
  */
-final class LocalServices implements AutoCloseable {
+public final class LocalServices implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LocalServices.class);
     private static final String MAINTENANCE = "_service_maintenance:";
     private static final int MAX_SERVICES = 10_000;
@@ -103,7 +103,7 @@ final class LocalServices implements AutoCloseable {
      * @param allowScripts whether checks may run programs
      * @param directory the data directory; null to persist nothing
      */
-    LocalServices(ServiceRegistry registry, boolean allowScripts, @Nullable Path directory) throws IOException {
+    public LocalServices(ServiceRegistry registry, boolean allowScripts, @Nullable Path directory) throws IOException {
         this.registry = registry;
         this.allowScripts = allowScripts;
         this.file = directory == null ? null : directory.resolve("services.json");
@@ -146,7 +146,7 @@ final class LocalServices implements AutoCloseable {
      * Deregisters services that the cluster still attributes to this node from a previous run, now and whenever they
      * reappear. Call it after all local services are registered.
      */
-    void removeStale(String node) {
+    public void removeStale(String node) {
         registry.listen(name -> reconcile(node, name));
         for (String name : registry.names()) reconcile(node, name);
     }
@@ -167,7 +167,7 @@ final class LocalServices implements AutoCloseable {
      * @param persistent whether to persist it across restarts
      * @throws HttpException if the service or one of its checks is invalid
      */
-    synchronized void register(Registration registration, boolean persistent) {
+    public synchronized void register(Registration registration, boolean persistent) {
         if (servicesById.size() >= MAX_SERVICES && !servicesById.containsKey(registration.serviceId()))
             throw new HttpException(429, "this agent has reached its limit of " + MAX_SERVICES + " services");
         LocalService local = create(registration, persistent);
@@ -188,13 +188,13 @@ final class LocalServices implements AutoCloseable {
      *
      * @throws HttpException if the service or one of its checks is invalid
      */
-    void validate(Registration registration) {
+    public void validate(Registration registration) {
         create(registration, false);
     }
 
     private LocalService create(Registration registration, boolean persistent) {
         LocalService local = new LocalService(registration, persistent);
-        for (HealthCheck check : local.checks) check.spec.check(allowScripts);
+        for (HealthCheck check : local.checks) check.spec.validate(allowScripts);
         return local;
     }
 
@@ -258,7 +258,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Removes a local service. Returns false if there is none with this id. */
-    synchronized boolean deregister(String id) {
+    public synchronized boolean deregister(String id) {
         LocalService removed = servicesById.remove(id);
         if (removed == null) return false;
         removed.scheduledRuns.forEach(run -> run.cancel(false));
@@ -268,7 +268,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Applies an update to a TTL check. */
-    synchronized void report(String checkId, Health health, String note) {
+    public synchronized void report(String checkId, Health health, String note) {
         LocalService local = serviceOfCheck(checkId);
         for (HealthCheck check : local.checks) {
             if (!check.id.equals(checkId)) continue;
@@ -285,7 +285,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Enables or disables maintenance mode, which makes the service critical. */
-    synchronized void setMaintenance(String id, boolean enable, String reason) {
+    public synchronized void setMaintenance(String id, boolean enable, String reason) {
         LocalService local = servicesById.get(id);
         if (local == null) throw new HttpException(404, "unknown service ID: " + id);
         String note = reason.isEmpty() ? "Maintenance mode is enabled for this service" : reason;
@@ -295,7 +295,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Adds a check to an existing service, or replaces the one with the same id. */
-    synchronized void addCheck(CheckSpec spec) {
+    public synchronized void addCheck(CheckSpec spec) {
         LocalService local = spec.serviceId() == null ? null : servicesById.get(spec.serviceId());
         if (local == null) throw new HttpException(400, "ServiceID must name a service on this agent");
         String id = spec.explicitId();
@@ -307,7 +307,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Removes a check that was added with {@link #addCheck}. */
-    synchronized void removeCheck(String id) {
+    public synchronized void removeCheck(String id) {
         LocalService local = serviceOfCheck(id);
         List<CheckSpec> checks = local.registration.allChecks();
         if (!checks.removeIf(existing -> id.equals(existing.explicitId())))
@@ -316,7 +316,7 @@ final class LocalServices implements AutoCloseable {
     }
 
     /** Returns the services with the current results of their checks. */
-    synchronized Collection<Service> all() {
+    public synchronized Collection<Service> all() {
         return servicesById.values().stream().map(LocalService::withCheckResults).toList();
     }
 

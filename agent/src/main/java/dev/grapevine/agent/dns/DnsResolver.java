@@ -1,5 +1,6 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.dns;
 
+import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.ServiceRegistry.Instance;
@@ -36,7 +37,7 @@ import org.xbill.DNS.Type;
  * Resolves {@code web.service}, {@code v2.web.service}, {@code _web._tcp.service} (RFC 2782) and {@code a.node} in the
  * zones {@code grapevine} and {@code consul}. Returns only instances that are not critical, in random order.
  */
-final class DnsResolver {
+public final class DnsResolver {
     private static final int MAX_INSTANCES = 100; // per response; more would not fit
     private static final int MAX_TXT_BYTES = 255;
 
@@ -46,7 +47,7 @@ final class DnsResolver {
     private final long ttlSeconds;
     private final List<Name> zones;
 
-    DnsResolver(Catalog catalog, long ttlSeconds) {
+    public DnsResolver(Catalog catalog, long ttlSeconds) {
         this.catalog = catalog;
         this.ttlSeconds = ttlSeconds;
         this.zones = List.of(name("grapevine."), name("consul."));
@@ -73,7 +74,7 @@ final class DnsResolver {
         }
         response.getHeader().setFlag(Flags.AA);
         boolean exists = queryName.equals(zone) || resolve(question, labels(queryName, zone), zone, response);
-        if (!catalog.mayAnswer(exists)) {
+        if (!catalog.canServe(exists)) {
             response.removeAllRecords(Section.ANSWER);
             response.removeAllRecords(Section.ADDITIONAL);
             response.getHeader().setRcode(Rcode.SERVFAIL);
@@ -94,7 +95,7 @@ final class DnsResolver {
     /** Adds the records for a name inside the zone. Returns false if the name does not exist. */
     private boolean resolve(Record question, List<String> labels, Name zone, Message response) {
         int last = labels.size() - 1;
-        if (labels.get(last).equals(catalog.datacenter.toLowerCase(Locale.ROOT)) && --last < 0) return true;
+        if (labels.get(last).equals(catalog.datacenter().toLowerCase(Locale.ROOT)) && --last < 0) return true;
         List<String> prefix = labels.subList(0, last);
         // Empty non-terminals must exist: with QNAME minimisation (RFC 9156), a resolver stops at NXDOMAIN.
         if (prefix.isEmpty()) return List.of("service", "node", "addr").contains(labels.get(last));
@@ -138,7 +139,7 @@ final class DnsResolver {
     private List<Instance> find(String name, @Nullable String tag) {
         List<Instance> candidates = catalog.instances(name);
         if (candidates.isEmpty()) { // DNS names are case-insensitive
-            for (String service : catalog.node.services().names())
+            for (String service : catalog.node().services().names())
                 if (service.equalsIgnoreCase(name)) candidates = catalog.instances(service);
         }
         List<Instance> instances = new ArrayList<>();
@@ -196,7 +197,7 @@ final class DnsResolver {
     }
 
     private boolean resolveNode(Record question, String name, Message response) {
-        for (Member member : catalog.node.members()) {
+        for (Member member : catalog.node().members()) {
             if (!member.name().equalsIgnoreCase(name) || !member.isLive()) continue;
             addAddress(question, member.address().host(), response);
             if (question.getType() == Type.TXT)

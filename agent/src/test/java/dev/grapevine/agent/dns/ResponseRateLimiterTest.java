@@ -1,4 +1,4 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,5 @@
-package dev.grapevine.agent;
+package dev.grapevine.agent.catalog;
 
-import dev.grapevine.agent.http.HttpException;
-import dev.grapevine.agent.http.Request;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Clients can watch any name, so names are hashed to a fixed number of slots. A collision only causes a spurious
  * wake-up.
  */
-final class BlockingQueryIndex {
+public final class BlockingQueryIndex {
     private static final int SLOTS = 1 << 16;
 
     private static final class Slot {
@@ -44,7 +42,7 @@ final class BlockingQueryIndex {
         return Objects.requireNonNull(slots.get(position));
     }
 
-    void markChanged(String name) {
+    public void markChanged(String name) {
         Slot slot = slot(name);
         slot.lock.lock();
         try {
@@ -59,7 +57,7 @@ final class BlockingQueryIndex {
      * Returns the current index of a resource, {@code > 0}. Read it before the resource itself, so that no change is
      * missed.
      */
-    long index(String name) {
+    public long index(String name) {
         Slot slot = slot(name);
         slot.lock.lock();
         try {
@@ -70,7 +68,7 @@ final class BlockingQueryIndex {
     }
 
     /** Blocks until the index differs from {@code knownIndex} or the timeout expires. */
-    void await(String name, long knownIndex, Duration timeout) throws InterruptedException {
+    public void await(String name, long knownIndex, Duration timeout) throws InterruptedException {
         Slot slot = slot(name);
         long remainingNanos = timeout.toNanos();
         slot.lock.lockInterruptibly();
@@ -79,20 +77,5 @@ final class BlockingQueryIndex {
         } finally {
             slot.lock.unlock();
         }
-    }
-
-    /** Waits as a request asks for by {@code index} and {@code wait}; without an index it does not wait. */
-    void await(String name, Request request) throws InterruptedException {
-        String index = request.query("index");
-        if (index == null || index.isEmpty()) return;
-        long knownIndex;
-        try {
-            knownIndex = Long.parseLong(index);
-        } catch (NumberFormatException malformed) {
-            throw new HttpException(400, "the index '" + index + "' is no number");
-        }
-        String wait = request.query("wait");
-        Duration timeout = wait == null || wait.isEmpty() ? Duration.ofMinutes(5) : Durations.parse(wait);
-        await(name, knownIndex, timeout.compareTo(Duration.ofMinutes(10)) > 0 ? Duration.ofMinutes(10) : timeout);
     }
 }

@@ -1,0 +1,211 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Service;
+import dev.grapevine.Service.Health;
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.health.HealthCheck;
+import dev.grapevine.agent.health.LocalServices;
+import dev.grapevine.agent.health.Registration;
+import dev.grapevine.agent.health.Registration.CheckSpec;
+import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Version;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import dev.grapevine.agent.api.Consul.AgentMember;
+import dev.grapevine.agent.api.Consul.AgentService;
+import dev.grapevine.agent.api.Consul.CheckStatus;
+
+/** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
+final class AgentEndpoints {
+    private static final long COMMAND_TIMEOUT_SECONDS = 10;
+
+    private record CheckUpdate(@Nullable String status, @Nullable String output) {}
+
+    private record Deregistration(
+            @Nullable String node, @JsonAlias("service_id") @Nullable String serviceId, @JsonAlias("check_id") @Nullable String checkId) {}
+
+    private final Grapevine node;
+    private final String datacenter;
+    private final LocalServices local;
+    private final boolean authenticated;
+
+    AgentEndpoints(Catalog catalog, LocalServices local, boolean authenticated) {
+        this.node = catalog.node();
+        this.datacenter = catalog.datacenter();
+        this.local = local;
+        this.authenticated = authenticated;
+    }
+
+    Response self(Request request) {
+        Member self = node.member(node.name()).orElseThrow();
+        var config = new Consul.AgentConfig(datacenter, datacenter, node.name(), Consul.nodeId(node.name()), false, Version.current());
+        return Consul.json(new Consul.AgentSelf(config, AgentMember.of(self), self.tags().asMap(), Map.of("grapevine", node.metrics())));
+    }
+
+    Response members(Request request) {
+        return Consul.json(node.members().stream().map(AgentMember::of).toList());
+    }
+
+    /** Returns this agent's own address: there is no leader, but clients use this endpoint as a health check. */
+    Response leader(Request request) {
+        return Consul.json(node.address().toString());
+    }
+
+    Response peers(Request request) {
+        return Consul.json(List.of(node.address().toString()));
+    }
+
+    Response services(Request request) {
+        Map<String, AgentService> services = AgentService.byId(local.all());
+        services.values().removeIf(Consul.filter(request).negate());
+        return Consul.json(services);
+    }
+
+    Response service(Request request) {
+        String id = request.pathParam();
+        for (Service service : local.all()) if (service.id().equals(id)) return Consul.json(AgentService.of(service));
+        return Response.text(404, "unknown service ID: " + id);
+    }
+
+    Response registerService(Request request) throws IOException {
+        Registration registration = request.json(Registration.class);
+        authorizeScripts(registration.allChecks());
+        local.register(registration, true);
+        return Response.EMPTY;
+    }
+
+    Response deregisterService(Request request) {
+        if (!local.deregister(request.pathParam())) throw new HttpException(404, "unknown service ID: " + request.pathParam());
+        return Response.EMPTY;
+    }
+
+    Response maintenance(Request request) {
+        local.setMaintenance(request.pathParam(), request.query("enable").equals("true"), request.query("reason"));
+        return Response.EMPTY;
+    }
+
+    Response checks(Request request) {
+        Map<String, CheckStatus> checks = new TreeMap<>();
+        for (Service service : local.all())
+            for (CheckStatus check : CheckStatus.ofService(node.name(), service)) checks.put(check.checkId(), check);
+        checks.values().removeIf(Consul.filter(request).negate());
+        return Consul.json(checks);
+    }
+
+    Response registerCheck(Request request) throws IOException {
+        CheckSpec check = request.json(CheckSpec.class);
+        authorizeScripts(List.of(check));
+        local.addCheck(check);
+        return Response.EMPTY;
+    }
+
+    Response deregisterCheck(Request request) {
+        local.removeCheck(request.pathParam());
+        return Response.EMPTY;
+    }
+
+    Response setCheck(Request request, Health health) {
+        local.report(request.pathParam(), health, request.query("note"));
+        return Response.EMPTY;
+    }
+
+    Response updateCheck(Request request) throws IOException {
+        CheckUpdate update = request.json(CheckUpdate.class);
+        Health health = HealthCheck.parseHealth(update.status(), Health.PASSING);
+        local.report(request.pathParam(), health, Objects.requireNonNullElse(update.output(), ""));
+        return Response.EMPTY;
+    }
+
+    /** Rejects script checks without a token: anyone who can reach the port could run programs as the agent's user. */
+    private void authorizeScripts(List<CheckSpec> checks) {
+        if (!authenticated && checks.stream().anyMatch(check -> !check.command().isEmpty()))
+            throw new HttpException(403, "registering a script check requires checks.scripts = true and http.token;"
+                    + " or define the service in the configuration file");
+    }
+
+    /** Reports the worst health of the matching local services as a status code, for load balancers. */
+    Response health(Request request, Function<Service, String> key) {
+        String value = request.pathParam();
+        List<Service> services = local.all().stream().filter(service -> key.apply(service).equals(value)).toList();
+        if (services.isEmpty()) return Response.text(404, "unknown service: " + value);
+        Health worst = services.stream().map(Service::health).max(Comparator.naturalOrder()).orElseThrow();
+        return Consul.json(services.stream()
+                        .map(service -> new Consul.ServiceHealth(
+                                Consul.status(service.health()), AgentService.of(service), CheckStatus.ofService(node.name(), service)))
+                        .toList())
+                .withStatus(worst == Health.PASSING ? 200 : worst == Health.WARNING ? 429 : 503);
+    }
+
+    /** Joins a seed. Rejects an unknown host up front, since the node would retry it indefinitely. */
+    Response join(Request request) throws InterruptedException {
+        rejectBrowserGet(request);
+        String seed = request.pathParam();
+        if (Address.parse(seed, 1) == null && !resolves(seed.replaceFirst(":[0-9]*$", "")))
+            throw new HttpException(500, "unknown host: '" + seed + "'");
+        try {
+            node.join(seed).orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        } catch (CompletionException e) {
+            throw new HttpException(400, String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+        }
+        if (node.liveMembers() == 1) throw new HttpException(500, "no response from " + seed + " yet; the agent keeps retrying");
+        return Response.EMPTY;
+    }
+
+    private static boolean resolves(String host) throws InterruptedException {
+        FutureTask<InetAddress> lookup = new FutureTask<>(() -> InetAddress.getByName(host));
+        Thread.ofPlatform().start(lookup); // a lookup would pin the carrier of this virtual thread
+        try {
+            return lookup.get() != null;
+        } catch (ExecutionException unknownHost) {
+            return false;
+        }
+    }
+
+    Response forceLeave(Request request) {
+        rejectBrowserGet(request);
+        return removeNode(request.pathParam());
+    }
+
+    Response deregisterNode(Request request) throws IOException {
+        Deregistration target = request.json(Deregistration.class);
+        String name = target.node();
+        if (name == null) throw new HttpException(400, "the field Node is missing");
+        if (CheckSpec.isSet(target.serviceId()) || CheckSpec.isSet(target.checkId()))
+            throw new HttpException(400, "deregister a service or check at its own agent, " + name
+                    + "; give only the Node to remove a failed host with all its services");
+        return removeNode(name);
+    }
+
+    /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
+    private Response removeNode(String name) {
+        Member member = node.member(name).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
+        if (member.isLive()) throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
+        if (member.status() != Status.LEFT) node.forceLeave(name).orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        return Response.EMPTY;
+    }
+
+    /** Guards against CSRF on endpoints that older Consul clients call with GET although they change state. */
+    private static void rejectBrowserGet(Request request) {
+        if (request.header("User-Agent").startsWith("Mozilla/") && List.of("GET", "HEAD").contains(request.method()))
+            throw new HttpException(405, "method not allowed: use PUT");
+    }
+}

@@ -1,0 +1,180 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.Service;
+import dev.grapevine.Service.Health;
+import dev.grapevine.ServiceRegistry.Instance;
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.http.HttpException;
+import dev.grapevine.agent.http.Request;
+import dev.grapevine.agent.http.Response;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+import dev.grapevine.agent.api.Consul.AgentService;
+import dev.grapevine.agent.api.Consul.CatalogService;
+import dev.grapevine.agent.api.Consul.CheckStatus;
+
+/** Consul's {@code /v1/catalog} and {@code /v1/health}: blocking queries on the whole cluster. */
+final class CatalogEndpoints {
+    /** Sorts members without an RTT estimate last. */
+    private static final Duration UNKNOWN_RTT = Duration.ofDays(1);
+
+    private final Catalog catalog;
+    private final Grapevine node;
+
+    CatalogEndpoints(Catalog catalog) {
+        this.catalog = catalog;
+        this.node = catalog.node();
+    }
+
+    Response datacenters(Request request) {
+        return Consul.json(List.of(catalog.datacenter()));
+    }
+
+    Response nodes(Request request) throws InterruptedException {
+        return queryCluster(request, Catalog.NODES, () -> selectMembers(request).stream()
+                .map(member -> Consul.Node.of(member, catalog))
+                .filter(Consul.filter(request))
+                .toList());
+    }
+
+    Response node(Request request) throws InterruptedException {
+        return queryNode(request, AgentService::byId);
+    }
+
+    Response nodeServices(Request request) throws InterruptedException {
+        return queryNode(request, services -> services.stream().map(AgentService::of).toList());
+    }
+
+    Response services(Request request) throws InterruptedException {
+        Predicate<Object> filter = Consul.filter(request);
+        boolean hasFilter = !request.query("filter").isEmpty();
+        Predicate<Instance> selected = instance ->
+                matchesNodeMeta(request, instance.node()) && (!hasFilter || filter.test(CatalogService.of(instance, catalog)));
+        // Any change to an instance can change what a filter selects.
+        String resource = hasFilter || request.has("node-meta") ? Catalog.CHECKS : Catalog.SERVICES;
+        return queryCluster(request, resource, () -> catalog.serviceTags(selected));
+    }
+
+    Response service(Request request) throws InterruptedException {
+        return queryInstances(request, instance -> Stream.of(CatalogService.of(instance, catalog)));
+    }
+
+    Response serviceHealth(Request request) throws InterruptedException {
+        boolean passingOnly = isPassingOnly(request);
+        return queryInstances(request, instance -> passingOnly && instance.health() != Health.PASSING
+                ? Stream.empty()
+                : Stream.of(Consul.ServiceEntry.of(instance, catalog)));
+    }
+
+    Response serviceChecks(Request request) throws InterruptedException {
+        return queryInstances(request, instance -> CheckStatus.ofService(instance.node().name(), instance.service()).stream());
+    }
+
+    Response nodeChecks(Request request) throws InterruptedException {
+        String name = request.pathParam();
+        return queryCluster(request, Catalog.CHECKS, () -> node.member(name).stream()
+                .flatMap(this::checksOf)
+                .filter(Consul.filter(request))
+                .toList());
+    }
+
+    Response checksInState(Request request) throws InterruptedException {
+        String state = request.pathParam();
+        return queryCluster(request, Catalog.CHECKS, () -> selectMembers(request).stream()
+                .flatMap(this::checksOf)
+                .filter(check -> state.equals("any") || state.equals(check.status()))
+                .filter(Consul.filter(request))
+                .toList());
+    }
+
+    /** Runs a query over all members or services, whose result would be incomplete before the initial sync. */
+    private Response queryCluster(Request request, String resource, Supplier<? extends @Nullable Object> query) throws InterruptedException {
+        return BlockingQuery.run(catalog, request, resource, () -> {
+            BlockingQuery.requireServable(catalog, false);
+            return Consul.json(query.get());
+        });
+    }
+
+    private Response queryNode(Request request, Function<List<Service>, Object> formatServices) throws InterruptedException {
+        String name = request.pathParam();
+        return queryCluster(request, Catalog.CHECKS, () -> node.member(name)
+                .map(member -> new Consul.CatalogNode(Consul.Node.of(member, catalog), formatServices.apply(node.services().of(name))))
+                .orElse(null));
+    }
+
+    /** Runs a query over the instances of the service in the request's path. */
+    private Response queryInstances(Request request, Function<Instance, Stream<?>> toDocuments) throws InterruptedException {
+        String service = request.pathParam();
+        return BlockingQuery.run(catalog, request, service, () -> {
+            List<?> documents = selectInstances(request, service).stream().flatMap(toDocuments).filter(Consul.filter(request)).toList();
+            BlockingQuery.requireServable(catalog, !documents.isEmpty());
+            return Consul.json(documents);
+        });
+    }
+
+    private Stream<CheckStatus> checksOf(Member member) {
+        return Stream.concat(
+                Stream.of(CheckStatus.ofNode(member, node)),
+                node.services().of(member.name()).stream().flatMap(service -> CheckStatus.ofService(member.name(), service).stream()));
+    }
+
+    private List<Member> selectMembers(Request request) {
+        List<Member> members = node.members().stream()
+                .filter(member -> member.status() != Status.LEFT && matchesNodeMeta(request, member))
+                .toList();
+        return sortByRtt(request, members, Member::name);
+    }
+
+    private List<Instance> selectInstances(Request request, String service) {
+        List<String> tags = request.queries("tag").stream().filter(tag -> !tag.isEmpty()).toList();
+        List<Instance> instances = catalog.instances(service).stream()
+                .filter(instance -> instance.service().tags().containsAll(tags) && matchesNodeMeta(request, instance.node()))
+                .toList();
+        return sortByRtt(request, instances, instance -> instance.node().name());
+    }
+
+    /** Sorts by the estimated round-trip time from the node in the {@code near} parameter, if there is one. */
+    private <T> List<T> sortByRtt(Request request, List<T> items, Function<T, String> memberName) {
+        String near = request.query("near");
+        if (near.isEmpty()) return items;
+        String origin = near.equals("_agent") ? node.name() : near;
+        Map<String, Duration> rtts = new HashMap<>();
+        for (T item : items) rtts.computeIfAbsent(memberName.apply(item), name -> rtt(origin, name));
+        return items.stream().sorted(Comparator.comparing(item -> rtts.get(memberName.apply(item)))).toList();
+    }
+
+    private Duration rtt(String from, String to) {
+        if (from.equals(to)) return Duration.ZERO;
+        return node.rtt(from, to).completeOnTimeout(UNKNOWN_RTT, 1, TimeUnit.SECONDS).exceptionally(failure -> UNKNOWN_RTT).join();
+    }
+
+    private static boolean matchesNodeMeta(Request request, Member member) {
+        for (String meta : request.queries("node-meta")) {
+            String[] keyAndValue = meta.split(":", 2);
+            if (keyAndValue.length < 2 || !keyAndValue[1].equals(member.tags().asMap().get(keyAndValue[0]))) return false;
+        }
+        return true;
+    }
+
+    private static boolean isPassingOnly(Request request) {
+        if (!request.has("passing")) return false;
+        return switch (request.query("passing")) {
+            case "", "1", "t", "T", "true", "True", "TRUE" -> true;
+            case "0", "f", "F", "false", "False", "FALSE" -> false;
+            default -> throw new HttpException(400, "Invalid value for ?passing");
+        };
+    }
+}

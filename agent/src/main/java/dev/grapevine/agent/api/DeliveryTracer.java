@@ -1,0 +1,104 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.agent.http.Json;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.membership.Member;
+import dev.grapevine.topic.TopicEvent.Delivered;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+import dev.grapevine.Request;
+
+/**
+ * Traces the path of a topic message through the broadcast tree. Each agent remembers the sender and arrival time of
+ * recent messages and reports them over RPC. Clocks may be skewed, so it reports the age of the arrival, which the caller
+ * subtracts from the midpoint of the round trip (Cristian, "Probabilistic clock synchronization", 1989).
+ */
+final class DeliveryTracer {
+    private static final String HANDLER = "grapevine/delivery";
+    private static final int MAX_RECENT = 256;
+
+    /**
+     * How a message reached an agent.
+     *
+     * @param from the member that forwarded it; null at the publisher
+     * @param millis since it was published
+     */
+    record Hop(String member, @Nullable String from, int hops, double millis) {}
+
+    /** The RPC request. The component names are its JSON keys. */
+    private record MessageId(String topic, String origin, long sequence) {}
+
+    /** The RPC response; {@code from} is empty at the publisher. The component names are its JSON keys. */
+    private record Arrival(String from, int hops, long agoNanos) {}
+
+    private record Receipt(MessageId id, @Nullable Address sender, int hops, long atNanos) {}
+
+    private final Grapevine node;
+    private final ArrayDeque<Receipt> recent = new ArrayDeque<>(); // guarded by itself
+
+    DeliveryTracer(Grapevine node) {
+        this.node = node;
+        node.listen(this::onEvent);
+        node.rpc().onRequest(HANDLER, this::onRequest);
+    }
+
+    private void onEvent(Event event) {
+        if (!(event instanceof Delivered delivered)) return;
+        MessageId id = new MessageId(delivered.publisher().topic(), delivered.publisher().origin(), delivered.sequence());
+        synchronized (recent) {
+            recent.add(new Receipt(id, delivered.from(), delivered.hops(), delivered.atNanos()));
+            if (recent.size() > MAX_RECENT) recent.remove();
+        }
+    }
+
+    private void onRequest(Request request) {
+        MessageId id = Json.read(request.bytes(), MessageId.class);
+        Optional<Receipt> match;
+        synchronized (recent) {
+            match = recent.stream().filter(receipt -> receipt.id().equals(id)).findFirst();
+        }
+        match.ifPresent(receipt -> request.respond(Json.write(new Arrival(
+                receipt.hops() == 0 ? "" : memberName(receipt.sender()),
+                receipt.hops(),
+                System.nanoTime() - node.startNanos() - receipt.atNanos()))));
+    }
+
+    private String memberName(@Nullable Address address) {
+        return node.members().stream()
+                .filter(member -> member.address().equals(address))
+                .map(Member::name)
+                .findFirst()
+                .orElse(String.valueOf(address));
+    }
+
+    /** Returns the arrival of one of this node's messages at each agent, earliest first. */
+    List<Hop> trace(String topic, long sequence, long publishedNanos) {
+        byte[] request = Json.write(new MessageId(topic, node.name(), sequence));
+        List<Hop> estimates = ScatterGather.request(node, HANDLER, request, (response, respondedNanos) -> {
+            if (response.bytes().length == 0) return null; // no longer among its recent messages
+            Arrival arrival = Json.read(response.bytes(), Arrival.class);
+            double millis = Math.max(0, respondedNanos - publishedNanos - arrival.agoNanos()) / 1e6;
+            return new Hop(response.member(), arrival.from().isEmpty() ? null : arrival.from(), arrival.hops(), millis);
+        });
+        // The times are estimates: clamp them so that no member appears to have had the message before its sender.
+        estimates.sort(Comparator.comparingInt(Hop::hops));
+        Map<String, Double> millisByMember = new HashMap<>();
+        List<Hop> path = new ArrayList<>();
+        for (Hop hop : estimates) {
+            double millis = Math.max(hop.millis(), millisByMember.getOrDefault(hop.from(), 0.0));
+            millisByMember.put(hop.member(), millis);
+            path.add(new Hop(hop.member(), hop.from(), hop.hops(), millis));
+        }
+        path.sort(Comparator.comparingDouble(Hop::millis));
+        return path;
+    }
+}

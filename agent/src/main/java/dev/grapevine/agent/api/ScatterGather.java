@@ -1,0 +1,45 @@
+package dev.grapevine.agent.api;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+import dev.grapevine.Response;
+
+/** Sends an RPC to every live member and collects the responses. */
+final class ScatterGather {
+    private static final int BATCH_SIZE = 16; // more responses would queue up and skew their timing
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private ScatterGather() {}
+
+    /** Parses one response, or returns null to skip it. {@code respondedNanos} is the midpoint of the round trip. */
+    @FunctionalInterface
+    interface Parser<T> {
+        @Nullable T parse(Response response, long respondedNanos);
+    }
+
+    /** Returns the parsed responses. Skips members that fail to respond, such as library nodes without the handler. */
+    static <T> List<T> request(Grapevine node, String handler, byte[] payload, Parser<T> parser) {
+        List<String> members = node.members().stream().filter(Member::isLive).map(Member::name).toList();
+        List<T> results = new ArrayList<>();
+        for (int i = 0; i < members.size(); i += BATCH_SIZE) {
+            List<CompletableFuture<@Nullable T>> batch = new ArrayList<>();
+            for (String member : members.subList(i, Math.min(i + BATCH_SIZE, members.size()))) {
+                long sentNanos = System.nanoTime();
+                batch.add(node.rpc().request(member, handler, payload, TIMEOUT)
+                        .<@Nullable T>thenApply(response -> parser.parse(response, sentNanos + (System.nanoTime() - sentNanos) / 2))
+                        .exceptionally(failure -> null));
+            }
+            for (CompletableFuture<@Nullable T> pending : batch) {
+                T result = pending.join();
+                if (result != null) results.add(result);
+            }
+        }
+        return results;
+    }
+}
