@@ -1,23 +1,21 @@
 package dev.grapevine.agent;
 
-import java.net.BindException;
-import org.slf4j.LoggerFactory;
-import dev.grapevine.agent.http.Route;
-import dev.grapevine.agent.api.Routes;
-import dev.grapevine.agent.health.Registration;
-import dev.grapevine.agent.health.LocalServices;
-import dev.grapevine.agent.dns.DnsServer;
-import dev.grapevine.agent.dns.DnsResolver;
-import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.Grapevine;
+import dev.grapevine.agent.api.Routes;
+import dev.grapevine.agent.catalog.Catalog;
+import dev.grapevine.agent.dns.DnsResolver;
+import dev.grapevine.agent.dns.DnsServer;
+import dev.grapevine.agent.health.LocalServices;
+import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
-import dev.grapevine.agent.http.Dashboard;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.ReloadingKeyStore;
+import dev.grapevine.agent.http.Route;
 import dev.grapevine.core.Address;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -31,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The daemon of one host: a cluster node, the host's services with their health checks, and the HTTP and DNS servers.
@@ -121,9 +120,12 @@ public final class Agent implements AutoCloseable {
             throws IOException {
         String directory = settings.getString("directory");
         if (!directory.isEmpty()) Files.createDirectories(Path.of(directory));
-        Catalog catalog = new Catalog(node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"));
+        Catalog catalog =
+                new Catalog(node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"));
         LocalServices local = new LocalServices(
-                node.services(), settings.getBoolean("checks.scripts"), directory.isEmpty() ? null : Path.of(directory));
+                node.services(),
+                settings.getBoolean("checks.scripts"),
+                directory.isEmpty() ? null : Path.of(directory));
         resources.add(local);
         services = local;
         reload(settings);

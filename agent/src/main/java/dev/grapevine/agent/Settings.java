@@ -1,6 +1,5 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.agent.health.Registration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -8,6 +7,7 @@ import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
+import dev.grapevine.agent.health.Registration;
 import dev.grapevine.agent.http.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -38,7 +38,8 @@ class CommandConventionsTest {
             for (OptionSpec option : command.options()) {
                 if (option.usageHelp() || option.versionHelp()) continue;
                 assertThat(option.names()).hasSize(1);
-                labelsByOption.computeIfAbsent(option.longestName(), name -> new TreeSet<>())
+                labelsByOption
+                        .computeIfAbsent(option.longestName(), name -> new TreeSet<>())
                         .add(option.arity().max() == 0 ? "nothing" : option.paramLabel());
             }
         labelsByOption.remove("--join"); // inspect takes the host as its argument, so "--join HOST" reads the same
@@ -82,7 +83,8 @@ class CommandConventionsTest {
 
     /** Splits an example into the arguments that a shell would pass. */
     private static String[] arguments(String example) {
-        String rest = example.substring(example.indexOf(PREFIX) + PREFIX.length()).replaceFirst("[|)].*", "");
+        String rest =
+                example.substring(example.indexOf(PREFIX) + PREFIX.length()).replaceFirst("[|)].*", "");
         return WORD.matcher(rest).results().map(MatchResult::group).toArray(String[]::new);
     }
 }

@@ -1,17 +1,11 @@
 package dev.grapevine.agent;
 
-import dev.grapevine.agent.health.InsecureTrustManager;
-import dev.grapevine.agent.dns.DnsResolver;
-import dev.grapevine.agent.catalog.BlockingQueryIndex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Service;
-import dev.grapevine.ServiceRegistry.Instance;
+import dev.grapevine.agent.health.InsecureTrustManager;
 import dev.grapevine.agent.http.Browser;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Status;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -151,7 +145,8 @@ class AgentIT {
                 .hasSize(1);
         assertThat(dnsQuery(c, "b.node.consul.", Type.A, false).getSection(Section.ANSWER))
                 .hasSize(1);
-        assertThat(dnsQuery(c, "none.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+        assertThat(dnsQuery(c, "none.service.consul.", Type.A, false).getRcode())
+                .isEqualTo(Rcode.NXDOMAIN);
         assertThat(dnsQuery(c, "example.org.", Type.A, false).getRcode()).isEqualTo(Rcode.REFUSED);
 
         // A blocking query returns when the host of an instance fails.
@@ -177,7 +172,9 @@ class AgentIT {
         a.close();
         agents.clear();
         Agent restarted = start("a", Map.of("directory", directory.toString()));
-        assertThat(awaitBody(restarted, "/v1/agent/services", "db")).contains("5432").contains("\"v\"");
+        assertThat(awaitBody(restarted, "/v1/agent/services", "db"))
+                .contains("5432")
+                .contains("\"v\"");
         assertThat(awaitBody(restarted, "/v1/kv/app/?recurse=", "app/color"))
                 .contains("Ymx1ZQ==")
                 .contains("\"Flags\":18446744073709551615");
@@ -206,7 +203,8 @@ class AgentIT {
         assertThat(get(restarted, "/v1/agent/services").body())
                 .contains("db", "job")
                 .doesNotContain("settings");
-        assertThat(get(restarted, "/v1/agent/health/service/id/job").statusCode()).isEqualTo(200);
+        assertThat(get(restarted, "/v1/agent/health/service/id/job").statusCode())
+                .isEqualTo(200);
         assertThat(get(restarted, "/v1/agent/health/service/id/db").body()).contains("repair");
         awaitWithout(b, "/v1/catalog/services", "named-by-the-settings");
 
@@ -231,7 +229,8 @@ class AgentIT {
                 {"Name": "com.example.web", "ID": "bad", "Port": 3, "Address": "http://nowhere..example/"}""");
         awaitBody(a, "/v1/health/service/com.example.web", "nowhere");
         awaitBody(a, "/v1/health/service/com.example.web", "\"Port\":2");
-        assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.SRV, false).getSection(Section.ANSWER))
+        assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.SRV, false)
+                        .getSection(Section.ANSWER))
                 .extracting(each -> ((SRVRecord) each).getPort())
                 .containsExactlyInAnyOrder(1, 2);
         assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.A, false).getSection(Section.ANSWER))
@@ -475,7 +474,6 @@ class AgentIT {
         }
     }
 
-
     @Test
     void anIsolatedAgentCanServeTheLastKnownHealth() throws Exception {
         Agent a = start("a", Map.of("keep-health-when-isolated", true));
@@ -506,7 +504,8 @@ class AgentIT {
         for (String path : List.of(
                 "/v1/health/service/down?passing", "/v1/health/service/none", "/v1/catalog/services", "/v1/kv/x"))
             assertThat(get(a, path).statusCode()).as(path).isEqualTo(503);
-        assertThat(dnsQuery(a, "down.service.consul.", Type.A, false).getRcode()).isEqualTo(Rcode.SERVFAIL);
+        assertThat(dnsQuery(a, "down.service.consul.", Type.A, false).getRcode())
+                .isEqualTo(Rcode.SERVFAIL);
         assertThat(get(a, "/v1/state").body()).contains("initial sync");
     }
 
@@ -540,7 +539,8 @@ class AgentIT {
                                 .map(part -> new String(part, StandardCharsets.ISO_8859_1))
                                 .collect(Collectors.joining()))
                 .containsExactlyInAnyOrder(
-                        new String(("odd=" + unusualValue).getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1),
+                        new String(
+                                ("odd=" + unusualValue).getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1),
                         "usual=1",
                         "weight=0");
 
@@ -575,8 +575,6 @@ class AgentIT {
             return lines.dropWhile(line -> !line.startsWith("id: ")).limit(3).collect(Collectors.joining("\n"));
         }
     }
-
-
 
     @Test
     void tracesTheDeliveryPathOfAMessage() throws Exception {
@@ -661,8 +659,8 @@ class AgentIT {
 
     private static String subject(Agent agent) throws Exception {
         URI uri = URI.create(agent.httpAddress());
-        try (SSLSocket socket =
-                (SSLSocket) InsecureTrustManager.context().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
+        try (SSLSocket socket = (SSLSocket)
+                InsecureTrustManager.context().getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
                     .getSubjectX500Principal()
                     .getName();

@@ -1,8 +1,12 @@
 package dev.grapevine.agent.api;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
+import dev.grapevine.agent.api.Consul.AgentMember;
+import dev.grapevine.agent.api.Consul.AgentService;
+import dev.grapevine.agent.api.Consul.CheckStatus;
 import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.agent.health.HealthCheck;
 import dev.grapevine.agent.health.LocalServices;
@@ -29,19 +33,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-import com.fasterxml.jackson.annotation.JsonAlias;
-import dev.grapevine.agent.api.Consul.AgentMember;
-import dev.grapevine.agent.api.Consul.AgentService;
-import dev.grapevine.agent.api.Consul.CheckStatus;
-
 /** Consul's {@code /v1/agent} and {@code /v1/status}: this host's services and checks, and membership commands. */
 final class AgentEndpoints {
     private static final long COMMAND_TIMEOUT_SECONDS = 10;
 
-    private record CheckUpdate(@Nullable String status, @Nullable String output) {}
+    private record CheckUpdate(
+            @Nullable String status, @Nullable String output) {}
 
     private record Deregistration(
-            @Nullable String node, @JsonAlias("service_id") @Nullable String serviceId, @JsonAlias("check_id") @Nullable String checkId) {}
+            @Nullable String node,
+            @JsonAlias("service_id") @Nullable String serviceId,
+            @JsonAlias("check_id") @Nullable String checkId) {}
 
     private final Grapevine node;
     private final String datacenter;
@@ -57,8 +59,10 @@ final class AgentEndpoints {
 
     Response self(Request request) {
         Member self = node.member(node.name()).orElseThrow();
-        var config = new Consul.AgentConfig(datacenter, datacenter, node.name(), Consul.nodeId(node.name()), false, Version.current());
-        return Consul.json(new Consul.AgentSelf(config, AgentMember.of(self), self.tags().asMap(), Map.of("grapevine", node.metrics())));
+        var config = new Consul.AgentConfig(
+                datacenter, datacenter, node.name(), Consul.nodeId(node.name()), false, Version.current());
+        return Consul.json(new Consul.AgentSelf(
+                config, AgentMember.of(self), self.tags().asMap(), Map.of("grapevine", node.metrics())));
     }
 
     Response members(Request request) {
@@ -94,7 +98,8 @@ final class AgentEndpoints {
     }
 
     Response deregisterService(Request request) {
-        if (!local.deregister(request.pathParam())) throw new HttpException(404, "unknown service ID: " + request.pathParam());
+        if (!local.deregister(request.pathParam()))
+            throw new HttpException(404, "unknown service ID: " + request.pathParam());
         return Response.EMPTY;
     }
 
@@ -138,19 +143,28 @@ final class AgentEndpoints {
     /** Rejects script checks without a token: anyone who can reach the port could run programs as the agent's user. */
     private void authorizeScripts(List<CheckSpec> checks) {
         if (!authenticated && checks.stream().anyMatch(check -> !check.command().isEmpty()))
-            throw new HttpException(403, "registering a script check requires checks.scripts = true and http.token;"
-                    + " or define the service in the configuration file");
+            throw new HttpException(
+                    403,
+                    "registering a script check requires checks.scripts = true and http.token;"
+                            + " or define the service in the configuration file");
     }
 
     /** Reports the worst health of the matching local services as a status code, for load balancers. */
     Response health(Request request, Function<Service, String> key) {
         String value = request.pathParam();
-        List<Service> services = local.all().stream().filter(service -> key.apply(service).equals(value)).toList();
+        List<Service> services = local.all().stream()
+                .filter(service -> key.apply(service).equals(value))
+                .toList();
         if (services.isEmpty()) return Response.text(404, "unknown service: " + value);
-        Health worst = services.stream().map(Service::health).max(Comparator.naturalOrder()).orElseThrow();
+        Health worst = services.stream()
+                .map(Service::health)
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
         return Consul.json(services.stream()
                         .map(service -> new Consul.ServiceHealth(
-                                Consul.status(service.health()), AgentService.of(service), CheckStatus.ofService(node.name(), service)))
+                                Consul.status(service.health()),
+                                AgentService.of(service),
+                                CheckStatus.ofService(node.name(), service)))
                         .toList())
                 .withStatus(worst == Health.PASSING ? 200 : worst == Health.WARNING ? 429 : 503);
     }
@@ -164,9 +178,12 @@ final class AgentEndpoints {
         try {
             node.join(seed).orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
-            throw new HttpException(400, String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            throw new HttpException(
+                    400,
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
         }
-        if (node.liveMembers() == 1) throw new HttpException(500, "no response from " + seed + " yet; the agent keeps retrying");
+        if (node.liveMembers() == 1)
+            throw new HttpException(500, "no response from " + seed + " yet; the agent keeps retrying");
         return Response.EMPTY;
     }
 
@@ -190,22 +207,29 @@ final class AgentEndpoints {
         String name = target.node();
         if (name == null) throw new HttpException(400, "the field Node is missing");
         if (CheckSpec.isSet(target.serviceId()) || CheckSpec.isSet(target.checkId()))
-            throw new HttpException(400, "deregister a service or check at its own agent, " + name
-                    + "; give only the Node to remove a failed host with all its services");
+            throw new HttpException(
+                    400,
+                    "deregister a service or check at its own agent, " + name
+                            + "; give only the Node to remove a failed host with all its services");
         return removeNode(name);
     }
 
     /** Removes a failed member with all its services. Idempotent, since clients call it once per service. */
     private Response removeNode(String name) {
         Member member = node.member(name).orElseThrow(() -> new HttpException(404, "unknown member '" + name + "'"));
-        if (member.isLive()) throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
-        if (member.status() != Status.LEFT) node.forceLeave(name).orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        if (member.isLive())
+            throw new HttpException(409, name + " is alive: stop it, or deregister its services at its own agent");
+        if (member.status() != Status.LEFT)
+            node.forceLeave(name)
+                    .orTimeout(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .join();
         return Response.EMPTY;
     }
 
     /** Guards against CSRF on endpoints that older Consul clients call with GET although they change state. */
     private static void rejectBrowserGet(Request request) {
-        if (request.header("User-Agent").startsWith("Mozilla/") && List.of("GET", "HEAD").contains(request.method()))
+        if (request.header("User-Agent").startsWith("Mozilla/")
+                && List.of("GET", "HEAD").contains(request.method()))
             throw new HttpException(405, "method not allowed: use PUT");
     }
 }

@@ -20,7 +20,8 @@ final class BlockingQuery {
      * Blocks until {@code resource} differs from the request's index, if it has one, and then runs the query. Adds the
      * headers from which Consul clients read the new index and the staleness of the result.
      */
-    static Response run(Catalog catalog, Request request, String resource, Supplier<Response> query) throws InterruptedException {
+    static Response run(Catalog catalog, Request request, String resource, Supplier<Response> query)
+            throws InterruptedException {
         if (!catalog.isReady()) {
             Response unused = query.get(); // fail with a 503 now rather than after the wait
         }
@@ -40,7 +41,8 @@ final class BlockingQuery {
      * @throws HttpException 503 if it may not be served
      */
     static void requireServable(Catalog catalog, boolean found) {
-        if (!catalog.canServe(found)) throw new HttpException(503, catalog.error().orElse(""));
+        if (!catalog.canServe(found))
+            throw new HttpException(503, catalog.error().orElse(""));
     }
 
     private static long knownIndex(Request request) {

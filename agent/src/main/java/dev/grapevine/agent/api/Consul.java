@@ -13,7 +13,6 @@ import dev.grapevine.membership.Status;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +30,8 @@ import tools.jackson.databind.json.JsonMapper;
  * is written as {@code ServiceID}.
  */
 final class Consul {
-    private static final JsonMapper MAPPER = JsonMapper.builder().propertyNamingStrategy(new GoNames()).build();
+    private static final JsonMapper MAPPER =
+            JsonMapper.builder().propertyNamingStrategy(new GoNames()).build();
 
     private Consul() {}
 
@@ -63,22 +63,56 @@ final class Consul {
         return health.name().toLowerCase(Locale.ROOT);
     }
 
-    record Node(String id, String node, String address, String datacenter, Map<String, String> taggedAddresses,
-            Map<String, String> meta, long createIndex, long modifyIndex) {
+    record Node(
+            String id,
+            String node,
+            String address,
+            String datacenter,
+            Map<String, String> taggedAddresses,
+            Map<String, String> meta,
+            long createIndex,
+            long modifyIndex) {
         static Node of(Member member, Catalog catalog) {
             String address = member.address().host();
-            return new Node(nodeId(member.name()), member.name(), address, catalog.datacenter(),
-                    new TreeMap<>(Map.of("lan", address, "wan", address)), member.tags().asMap(), 1, catalog.index().index(Catalog.NODES));
+            return new Node(
+                    nodeId(member.name()),
+                    member.name(),
+                    address,
+                    catalog.datacenter(),
+                    new TreeMap<>(Map.of("lan", address, "wan", address)),
+                    member.tags().asMap(),
+                    1,
+                    catalog.index().index(Catalog.NODES));
         }
     }
 
     record Weights(int passing, int warning) {}
 
-    record AgentService(String id, String service, List<String> tags, String address, Map<String, String> taggedAddresses,
-            Map<String, String> meta, int port, Weights weights, boolean enableTagOverride, long createIndex, long modifyIndex) {
+    record AgentService(
+            String id,
+            String service,
+            List<String> tags,
+            String address,
+            Map<String, String> taggedAddresses,
+            Map<String, String> meta,
+            int port,
+            Weights weights,
+            boolean enableTagOverride,
+            long createIndex,
+            long modifyIndex) {
         static AgentService of(Service service) {
-            return new AgentService(service.id(), service.name(), service.tags(), service.address(), Map.of(),
-                    service.metadata(), service.port(), new Weights(service.weight(), 1), false, 1, 1);
+            return new AgentService(
+                    service.id(),
+                    service.name(),
+                    service.tags(),
+                    service.address(),
+                    Map.of(),
+                    service.metadata(),
+                    service.port(),
+                    new Weights(service.weight(), 1),
+                    false,
+                    1,
+                    1);
         }
 
         static Map<String, AgentService> byId(Collection<Service> services) {
@@ -89,33 +123,81 @@ final class Consul {
     }
 
     /** A service instance and its node, flattened into one object. */
-    record CatalogService(@JsonUnwrapped Node host, String serviceId, String serviceName,
-            List<String> serviceTags, String serviceAddress, int servicePort, Map<String, String> serviceMeta,
-            Weights serviceWeights, boolean serviceEnableTagOverride) {
+    record CatalogService(
+            @JsonUnwrapped Node host,
+            String serviceId,
+            String serviceName,
+            List<String> serviceTags,
+            String serviceAddress,
+            int servicePort,
+            Map<String, String> serviceMeta,
+            Weights serviceWeights,
+            boolean serviceEnableTagOverride) {
         static CatalogService of(Instance instance, Catalog catalog) {
             Service service = instance.service();
-            return new CatalogService(Node.of(instance.node(), catalog), service.id(), service.name(), service.tags(),
-                    service.address(), service.port(), service.metadata(), new Weights(service.weight(), 1), false);
+            return new CatalogService(
+                    Node.of(instance.node(), catalog),
+                    service.id(),
+                    service.name(),
+                    service.tags(),
+                    service.address(),
+                    service.port(),
+                    service.metadata(),
+                    new Weights(service.weight(), 1),
+                    false);
         }
     }
 
     /** A node with its services, which are a map by id or a list, depending on the endpoint. */
     record CatalogNode(Node node, Object services) {}
 
-    record CheckStatus(String node, String checkId, String name, String status, String notes, String output,
-            String serviceId, String serviceName, List<String> serviceTags, String type, long createIndex, long modifyIndex) {
+    record CheckStatus(
+            String node,
+            String checkId,
+            String name,
+            String status,
+            String notes,
+            String output,
+            String serviceId,
+            String serviceName,
+            List<String> serviceTags,
+            String type,
+            long createIndex,
+            long modifyIndex) {
         static List<CheckStatus> ofService(String node, Service service) {
             return service.checks().stream()
-                    .map(check -> new CheckStatus(node, check.id(), check.name(), Consul.status(check.health()), "", check.output(),
-                            service.id(), service.name(), service.tags(), "", 1, 1))
+                    .map(check -> new CheckStatus(
+                            node,
+                            check.id(),
+                            check.name(),
+                            Consul.status(check.health()),
+                            "",
+                            check.output(),
+                            service.id(),
+                            service.name(),
+                            service.tags(),
+                            "",
+                            1,
+                            1))
                     .toList();
         }
 
         /** Returns the node's liveness check. For a node that is down, its output is the failure evidence. */
         static CheckStatus ofNode(Member member, Grapevine local) {
             boolean live = member.isLive();
-            return new CheckStatus(member.name(), "serfHealth", "Serf Health Status", live ? "passing" : "critical", "",
-                    live ? "Agent alive and reachable" : local.describe(member.name()), "", "", List.of(), "", 1, 1);
+            return new CheckStatus(
+                    member.name(),
+                    "serfHealth",
+                    "Serf Health Status",
+                    live ? "passing" : "critical",
+                    "",
+                    live ? "Agent alive and reachable" : local.describe(member.name()),
+                    "",
+                    "",
+                    List.of(),
+                    "",
+                    1,
+                    1);
         }
     }
 
@@ -131,28 +213,69 @@ final class Consul {
     record ServiceHealth(String aggregatedStatus, AgentService service, List<CheckStatus> checks) {}
 
     /** A member as Serf describes it; {@code status} is 1 for alive, 3 for left and 4 for failed. */
-    record AgentMember(String name, String addr, int port, Map<String, String> tags, int status, int protocolMin,
-            int protocolMax, int protocolCur, int delegateMin, int delegateMax, int delegateCur) {
+    record AgentMember(
+            String name,
+            String addr,
+            int port,
+            Map<String, String> tags,
+            int status,
+            int protocolMin,
+            int protocolMax,
+            int protocolCur,
+            int delegateMin,
+            int delegateMax,
+            int delegateCur) {
         static AgentMember of(Member member) {
             int status = member.isLive() ? 1 : member.status() == Status.LEFT ? 3 : 4;
-            return new AgentMember(member.name(), member.address().host(), member.address().port(), member.tags().asMap(), status, 1, 5, 2, 2, 5, 4);
+            return new AgentMember(
+                    member.name(),
+                    member.address().host(),
+                    member.address().port(),
+                    member.tags().asMap(),
+                    status,
+                    1,
+                    5,
+                    2,
+                    2,
+                    5,
+                    4);
         }
     }
 
-    record AgentConfig(String datacenter, String primaryDatacenter, String nodeName, String nodeId, boolean server, String version) {}
+    record AgentConfig(
+            String datacenter,
+            String primaryDatacenter,
+            String nodeName,
+            String nodeId,
+            boolean server,
+            String version) {}
 
-    record AgentSelf(AgentConfig config, AgentMember member, Map<String, String> meta, Map<String, Map<String, Long>> stats) {}
+    record AgentSelf(
+            AgentConfig config, AgentMember member, Map<String, String> meta, Map<String, Map<String, Long>> stats) {}
 
     record Gauge(String name, long value) {}
 
     record Metrics(List<Gauge> gauges) {}
 
     /** A key and its value, which is in Base64 and null if empty. {@code flags} is an unsigned 64-bit number. */
-    record KvPair(long lockIndex, String key, BigInteger flags, @Nullable String value, long createIndex, long modifyIndex) {}
+    record KvPair(
+            long lockIndex,
+            String key,
+            BigInteger flags,
+            @Nullable String value,
+            long createIndex,
+            long modifyIndex) {}
 
     /** An element of {@code /v1/event/list}. */
-    record UserEvent(@Nullable String id, @Nullable String name, @Nullable String payload, String nodeFilter,
-            String serviceFilter, String tagFilter, int version, long lTime) {}
+    record UserEvent(
+            @Nullable String id,
+            @Nullable String name,
+            @Nullable String payload,
+            String nodeFilter,
+            String serviceFilter,
+            String tagFilter,
+            int version,
+            long lTime) {}
 
     /** The response of {@code /v1/event/fire}. */
     record FiredEvent(String id, String name, String payload, int version, long lTime) {}

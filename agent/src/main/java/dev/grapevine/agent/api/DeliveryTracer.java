@@ -1,6 +1,7 @@
 package dev.grapevine.agent.api;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Request;
 import dev.grapevine.agent.http.Json;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
@@ -14,8 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-
-import dev.grapevine.Request;
 
 /**
  * Traces the path of a topic message through the broadcast tree. Each agent remembers the sender and arrival time of
@@ -53,7 +52,8 @@ final class DeliveryTracer {
 
     private void onEvent(Event event) {
         if (!(event instanceof Delivered delivered)) return;
-        MessageId id = new MessageId(delivered.publisher().topic(), delivered.publisher().origin(), delivered.sequence());
+        MessageId id = new MessageId(
+                delivered.publisher().topic(), delivered.publisher().origin(), delivered.sequence());
         synchronized (recent) {
             recent.add(new Receipt(id, delivered.from(), delivered.hops(), delivered.atNanos()));
             if (recent.size() > MAX_RECENT) recent.remove();

@@ -32,7 +32,10 @@ final class EventEndpoints {
     private static final int MAX_EVENT_BYTES = 8_192; // every agent keeps the recent events in memory
 
     /** A user event as it is published between agents. The component names are its JSON keys. */
-    private record EventMessage(@Nullable String id, @Nullable String name, @Nullable String payload) {}
+    private record EventMessage(
+            @Nullable String id,
+            @Nullable String name,
+            @Nullable String payload) {}
 
     private final EventStream stream = new EventStream();
     private final Catalog catalog;
@@ -48,7 +51,8 @@ final class EventEndpoints {
         node.onMember(this::onMemberChanged);
         node.listen(event -> {
             if (event instanceof Isolated) emit("state", "isolated", node.name(), "no other member responds");
-            if (event instanceof Rejoined rejoined) emit("state", "rejoined", node.name(), rejoined.from() + " responds again");
+            if (event instanceof Rejoined rejoined)
+                emit("state", "rejoined", node.name(), rejoined.from() + " responds again");
         });
         node.services().listen(service -> emit("service", "changed", service, "its instances or their health changed"));
     }
@@ -61,7 +65,8 @@ final class EventEndpoints {
         String name = request.pathParam();
         byte[] body = request.body();
         if (body.length + name.length() > MAX_EVENT_BYTES)
-            throw new HttpException(413, "the event exceeds " + MAX_EVENT_BYTES + " bytes: store large data under a key");
+            throw new HttpException(
+                    413, "the event exceeds " + MAX_EVENT_BYTES + " bytes: store large data under a key");
         String id = UUID.randomUUID().toString();
         String payload = Base64.getEncoder().encodeToString(body);
         topic.publish(Json.write(new EventMessage(id, name, payload))).get(10, TimeUnit.SECONDS);
@@ -86,13 +91,16 @@ final class EventEndpoints {
 
     private void onMemberChanged(MemberChanged change) {
         String description = change.evidence().describe(); // "time and status: summary; detail; detail"
-        List<String> parts = List.of(description.substring(description.indexOf(": ") + 2).split("; "));
-        stream.publish("member", new ClusterEvent(
-                change.evidence().at().toString(),
-                change.kind().name().toLowerCase(Locale.ROOT),
-                change.member().name(),
-                parts.getFirst(),
-                parts.subList(1, parts.size())));
+        List<String> parts =
+                List.of(description.substring(description.indexOf(": ") + 2).split("; "));
+        stream.publish(
+                "member",
+                new ClusterEvent(
+                        change.evidence().at().toString(),
+                        change.kind().name().toLowerCase(Locale.ROOT),
+                        change.member().name(),
+                        parts.getFirst(),
+                        parts.subList(1, parts.size())));
     }
 
     private void onUserEvent(byte[] bytes) {
@@ -105,6 +113,8 @@ final class EventEndpoints {
         }
         catalog.index().markChanged(RESOURCE);
         String text = payload == null ? "" : new String(Base64.getDecoder().decode(payload), StandardCharsets.UTF_8);
-        stream.publish("event", ClusterEvent.userEvent(ClusterEvent.now(), String.valueOf(event.name()), text, "ID " + event.id()));
+        stream.publish(
+                "event",
+                ClusterEvent.userEvent(ClusterEvent.now(), String.valueOf(event.name()), text, "ID " + event.id()));
     }
 }

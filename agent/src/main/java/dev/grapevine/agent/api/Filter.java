@@ -56,7 +56,8 @@ final class Filter {
         if (end != expression.strip().length()) throw filter.malformed("unexpected character");
         filter.predicate = filter.disjunction();
         if (filter.position < filter.tokens.size())
-            throw filter.malformed("unexpected '" + filter.tokens.get(filter.position).text() + "'");
+            throw filter.malformed(
+                    "unexpected '" + filter.tokens.get(filter.position).text() + "'");
         return filter;
     }
 

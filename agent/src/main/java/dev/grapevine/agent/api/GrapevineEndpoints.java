@@ -37,9 +37,11 @@ final class GrapevineEndpoints {
 
     private static final int MAX_CONCURRENT_RTT_LOOKUPS = 16;
 
-    private record MemberInfo(String name, String status, String address, Map<String, String> tags, List<String> services) {}
+    private record MemberInfo(
+            String name, String status, String address, Map<String, String> tags, List<String> services) {}
 
-    private record MemberWithRtt(@JsonUnwrapped MemberInfo member, @Nullable Double rttMillis) {}
+    private record MemberWithRtt(
+            @JsonUnwrapped MemberInfo member, @Nullable Double rttMillis) {}
 
     private record ServiceInfo(String name, List<InstanceInfo> instances) {}
 
@@ -63,45 +65,66 @@ final class GrapevineEndpoints {
     }
 
     Response members(Request request) throws InterruptedException {
-        return BlockingQuery.run(catalog, request, Catalog.NODES, () -> Response.json(
-                request.has("rtt") ? membersWithRtt() : node.members().stream().map(this::memberInfo).toList()));
+        return BlockingQuery.run(
+                catalog,
+                request,
+                Catalog.NODES,
+                () -> Response.json(
+                        request.has("rtt")
+                                ? membersWithRtt()
+                                : node.members().stream().map(this::memberInfo).toList()));
     }
 
     Response services(Request request) throws InterruptedException {
         return BlockingQuery.run(catalog, request, Catalog.CHECKS, () -> {
             BlockingQuery.requireServable(catalog, false);
-            return Response.json(node.services().names().stream().map(this::serviceInfo).toList());
+            return Response.json(
+                    node.services().names().stream().map(this::serviceInfo).toList());
         });
     }
 
     Response state(Request request) {
         Duration isolatedFor = catalog.isolatedFor();
-        String isolatedSince = isolatedFor == null ? null : Instant.now().minus(isolatedFor).toString();
-        return Response.json(new ServerStatus("Grapevine", node.name(), List.of(), catalog.isReady(), isolatedSince, catalog.error().orElse(null)));
+        String isolatedSince =
+                isolatedFor == null ? null : Instant.now().minus(isolatedFor).toString();
+        return Response.json(new ServerStatus(
+                "Grapevine",
+                node.name(),
+                List.of(),
+                catalog.isReady(),
+                isolatedSince,
+                catalog.error().orElse(null)));
     }
 
     Response views(Request request) {
-        return Response.json(MemberView.merged(ScatterGather.request(node, VIEW_HANDLER, new byte[0],
+        return Response.json(MemberView.merged(ScatterGather.request(
+                node,
+                VIEW_HANDLER,
+                new byte[0],
                 (response, respondedNanos) -> MemberView.of(response.member(), Json.readStringMap(response.bytes())))));
     }
 
     Response why(Request request) {
         String name = request.pathParam();
         if (node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
-        return Response.json(new MemberEvidence(name, node.describe(name).lines().toList()));
+        return Response.json(
+                new MemberEvidence(name, node.describe(name).lines().toList()));
     }
 
     Response publish(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
         String topic = requireName(request);
         long publishedNanos = System.nanoTime();
-        Topic.Publication publication = node.topic(topic).publish(request.body()).get(10, TimeUnit.SECONDS);
+        Topic.Publication publication =
+                node.topic(topic).publish(request.body()).get(10, TimeUnit.SECONDS);
         if (!request.has("delivery")) return Response.EMPTY;
         Topic.Delivery delivery = publication.deliveredToAll().get(1, TimeUnit.MINUTES);
-        return Response.json(new DeliveryReport(delivery.received(), delivery.members(), tracer.trace(topic, publication.sequence(), publishedNanos)));
+        return Response.json(new DeliveryReport(
+                delivery.received(), delivery.members(), tracer.trace(topic, publication.sequence(), publishedNanos)));
     }
 
     Response query(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        Query.Result result = node.query(requireName(request)).with(request.body()).send().get(1, TimeUnit.MINUTES);
+        Query.Result result =
+                node.query(requireName(request)).with(request.body()).send().get(1, TimeUnit.MINUTES);
         List<QueryResponse> responses = result.responses().stream()
                 .map(response -> new QueryResponse(response.member(), response.asString()))
                 .toList();
@@ -117,7 +140,8 @@ final class GrapevineEndpoints {
         List<CompletableFuture<MemberWithRtt>> lookups = new ArrayList<>();
         for (Member member : node.members()) {
             // Each estimate takes a round trip, so keep a window of them in flight.
-            if (lookups.size() >= MAX_CONCURRENT_RTT_LOOKUPS) lookups.get(lookups.size() - MAX_CONCURRENT_RTT_LOOKUPS).join();
+            if (lookups.size() >= MAX_CONCURRENT_RTT_LOOKUPS)
+                lookups.get(lookups.size() - MAX_CONCURRENT_RTT_LOOKUPS).join();
             MemberInfo info = memberInfo(member);
             lookups.add(node.rtt(node.name(), member.name())
                     .handle((rtt, failure) -> new MemberWithRtt(info, rtt == null ? null : rtt.toNanos() / 1e6)));
@@ -126,21 +150,36 @@ final class GrapevineEndpoints {
     }
 
     private MemberInfo memberInfo(Member member) {
-        List<String> services = node.services().of(member.name()).stream().map(Service::name).distinct().toList();
-        return new MemberInfo(member.name(), status(member), member.address().toString(), member.tags().asMap(), services);
+        List<String> services = node.services().of(member.name()).stream()
+                .map(Service::name)
+                .distinct()
+                .toList();
+        return new MemberInfo(
+                member.name(),
+                status(member),
+                member.address().toString(),
+                member.tags().asMap(),
+                services);
     }
 
     private ServiceInfo serviceInfo(String name) {
-        return new ServiceInfo(name, catalog.instances(name).stream()
-                .map(instance -> new InstanceInfo(instance.node().name(), instance.service().id(), instance.address(),
-                        instance.service().port(), Consul.status(instance.health())))
-                .toList());
+        return new ServiceInfo(
+                name,
+                catalog.instances(name).stream()
+                        .map(instance -> new InstanceInfo(
+                                instance.node().name(),
+                                instance.service().id(),
+                                instance.address(),
+                                instance.service().port(),
+                                Consul.status(instance.health())))
+                        .toList());
     }
 
     /** Returns the status of each member that this agent does not consider alive. */
     private Map<String, String> suspicions() {
         Map<String, String> statuses = new TreeMap<>();
-        for (Member member : node.members()) if (member.status() != Status.ALIVE) statuses.put(member.name(), status(member));
+        for (Member member : node.members())
+            if (member.status() != Status.ALIVE) statuses.put(member.name(), status(member));
         return statuses;
     }
 

@@ -68,7 +68,9 @@ final class KvEndpoints {
         } catch (NumberFormatException e) {
             throw new HttpException(400, "flags must be an unsigned 64-bit integer: '" + flags + "'");
         } catch (ExecutionException e) {
-            throw new HttpException(400, String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            throw new HttpException(
+                    400,
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
         }
         return Consul.json(true);
     }
@@ -82,7 +84,8 @@ final class KvEndpoints {
 
     private static void rejectConsensusOptions(Request request) {
         for (String option : List.of("cas", "acquire", "release"))
-            if (request.has(option)) throw new HttpException(501, "'" + option + "' needs consensus, which gossip does not provide");
+            if (request.has(option))
+                throw new HttpException(501, "'" + option + "' needs consensus, which gossip does not provide");
     }
 
     private static String resource(String key) {
@@ -103,7 +106,8 @@ final class KvEndpoints {
     }
 
     private Response readValues(Request request, List<String> keys) {
-        List<Consul.KvPair> pairs = keys.stream().map(this::pair).flatMap(Optional::stream).toList();
+        List<Consul.KvPair> pairs =
+                keys.stream().map(this::pair).flatMap(Optional::stream).toList();
         if (pairs.isEmpty()) return NOT_FOUND;
         if (!request.has("raw")) return Consul.json(pairs);
         byte[] data = map.get(keys.getFirst()).map(KvEndpoints::data).orElse(new byte[0]);
@@ -114,7 +118,8 @@ final class KvEndpoints {
         return map.get(key).map(stored -> {
             long index = catalog.index().index(resource(key));
             BigInteger flags = new BigInteger(1, stored, 0, Long.BYTES);
-            String value = stored.length == Long.BYTES ? null : Base64.getEncoder().encodeToString(data(stored));
+            String value =
+                    stored.length == Long.BYTES ? null : Base64.getEncoder().encodeToString(data(stored));
             return new Consul.KvPair(0, key, flags, value, index, index);
         });
     }

@@ -23,7 +23,11 @@ final class MetricsEndpoint {
 
     Response get(Request request) {
         if (request.query("format").equals("prometheus"))
-            return new Response(200, PROMETHEUS_TEXT, registry().scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8), Map.of());
+            return new Response(
+                    200,
+                    PROMETHEUS_TEXT,
+                    registry().scrape(PROMETHEUS_TEXT).getBytes(StandardCharsets.UTF_8),
+                    Map.of());
         return Consul.json(new Consul.Metrics(node.metrics().entrySet().stream()
                 .map(metric -> new Consul.Gauge("grapevine." + metric.getKey(), metric.getValue()))
                 .toList()));

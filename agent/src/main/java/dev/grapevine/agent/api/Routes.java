@@ -1,5 +1,14 @@
 package dev.grapevine.agent.api;
 
+import static dev.grapevine.agent.http.Route.Methods.ANY;
+import static dev.grapevine.agent.http.Route.Methods.DELETE;
+import static dev.grapevine.agent.http.Route.Methods.GET;
+import static dev.grapevine.agent.http.Route.Methods.POST;
+import static dev.grapevine.agent.http.Route.Methods.PUT_OR_POST;
+import static dev.grapevine.agent.http.Route.Methods.READ;
+import static dev.grapevine.agent.http.Route.Methods.WRITE;
+import static dev.grapevine.agent.http.Route.route;
+
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.catalog.Catalog;
@@ -11,15 +20,6 @@ import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
 import java.util.ArrayList;
 import java.util.List;
-
-import static dev.grapevine.agent.http.Route.Methods.ANY;
-import static dev.grapevine.agent.http.Route.Methods.DELETE;
-import static dev.grapevine.agent.http.Route.Methods.GET;
-import static dev.grapevine.agent.http.Route.Methods.POST;
-import static dev.grapevine.agent.http.Route.Methods.PUT_OR_POST;
-import static dev.grapevine.agent.http.Route.Methods.READ;
-import static dev.grapevine.agent.http.Route.Methods.WRITE;
-import static dev.grapevine.agent.http.Route.route;
 
 /** The agent's routing table. */
 public final class Routes {
@@ -112,6 +112,8 @@ public final class Routes {
     }
 
     private static Response needsConsensus(Request request) {
-        throw new HttpException(501, "sessions, locks and transactions need consensus, which gossip does not provide: use a database or Consul");
+        throw new HttpException(
+                501,
+                "sessions, locks and transactions need consensus, which gossip does not provide: use a database or Consul");
     }
 }

@@ -73,7 +73,8 @@ public final class BlockingQueryIndex {
         long remainingNanos = timeout.toNanos();
         slot.lock.lockInterruptibly();
         try {
-            while (slot.index == knownIndex && remainingNanos > 0) remainingNanos = slot.changed.awaitNanos(remainingNanos);
+            while (slot.index == knownIndex && remainingNanos > 0)
+                remainingNanos = slot.changed.awaitNanos(remainingNanos);
         } finally {
             slot.lock.unlock();
         }

@@ -95,8 +95,12 @@ public final class Catalog {
 
     private void onEvent(Event event) {
         switch (event) {
-            case MemberChanged change when change.kind() == Kind.FAILED -> failedAtNanos.put(change.member().name(), System.nanoTime());
-            case MemberChanged change when change.member().isLive() || change.kind() == Kind.REAPED -> failedAtNanos.remove(change.member().name());
+            case MemberChanged change
+            when change.kind() == Kind.FAILED ->
+                failedAtNanos.put(change.member().name(), System.nanoTime());
+            case MemberChanged change
+            when change.member().isLive() || change.kind() == Kind.REAPED ->
+                failedAtNanos.remove(change.member().name());
             case Isolated isolated -> setIsolatedSince(System.nanoTime() - isolated.silentNanos());
             case Rejoined rejoined -> setIsolatedSince(null);
             default -> {}
@@ -158,7 +162,11 @@ public final class Catalog {
         // This agent is more likely to be at fault than all others, so serve the last known health.
         return instances.stream()
                 .map(instance -> failedAtNanos.getOrDefault(instance.node().name(), since) - since > 0
-                        ? new Instance(instance.node().withStatus(Status.ALIVE, instance.node().incarnation()), instance.service())
+                        ? new Instance(
+                                instance.node()
+                                        .withStatus(
+                                                Status.ALIVE, instance.node().incarnation()),
+                                instance.service())
                         : instance)
                 .toList();
     }
@@ -169,7 +177,8 @@ public final class Catalog {
         for (String name : node.services().names())
             for (Instance instance : instances(name))
                 if (filter.test(instance))
-                    tags.computeIfAbsent(name, key -> new TreeSet<>()).addAll(instance.service().tags());
+                    tags.computeIfAbsent(name, key -> new TreeSet<>())
+                            .addAll(instance.service().tags());
         return tags;
     }
 }

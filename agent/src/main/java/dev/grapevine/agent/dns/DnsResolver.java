@@ -1,9 +1,9 @@
 package dev.grapevine.agent.dns;
 
-import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.Service;
 import dev.grapevine.Service.Health;
 import dev.grapevine.ServiceRegistry.Instance;
+import dev.grapevine.agent.catalog.Catalog;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.io.ByteArrayOutputStream;
@@ -81,7 +81,8 @@ public final class DnsResolver {
             return;
         }
         if (!exists) response.getHeader().setRcode(Rcode.NXDOMAIN);
-        if (queryName.equals(zone) && question.getType() == Type.SOA) response.addRecord(soaRecord(zone), Section.ANSWER);
+        if (queryName.equals(zone) && question.getType() == Type.SOA)
+            response.addRecord(soaRecord(zone), Section.ANSWER);
         if (response.getSection(Section.ANSWER).isEmpty()) response.addRecord(soaRecord(zone), Section.AUTHORITY);
     }
 
@@ -115,7 +116,8 @@ public final class DnsResolver {
             if (!first.startsWith("_") || !second.startsWith("_")) instances = find(second, first);
             else instances = find(first.substring(1), second.equals("_tcp") ? null : second.substring(1));
         }
-        if (instances.isEmpty()) return labels.size() == 1 && labels.getFirst().startsWith("_"); // the parent of _web._tcp
+        if (instances.isEmpty())
+            return labels.size() == 1 && labels.getFirst().startsWith("_"); // the parent of _web._tcp
         Collections.shuffle(instances);
         for (Instance instance : instances.subList(0, Math.min(MAX_INSTANCES, instances.size()))) {
             String host = host(instance);
@@ -145,7 +147,8 @@ public final class DnsResolver {
         List<Instance> instances = new ArrayList<>();
         for (Instance instance : candidates)
             if (instance.health() != Health.CRITICAL
-                    && (tag == null || instance.service().tags().stream().anyMatch(tag::equalsIgnoreCase))) instances.add(instance);
+                    && (tag == null || instance.service().tags().stream().anyMatch(tag::equalsIgnoreCase)))
+                instances.add(instance);
         return preferAlive(instances);
     }
 

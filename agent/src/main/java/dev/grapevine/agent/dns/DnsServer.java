@@ -35,7 +35,8 @@ public final class DnsServer implements AutoCloseable {
     private final DnsResolver resolver;
     private final DatagramSocket udpSocket;
     private final ServerSocket tcpListener;
-    private final ArrayBlockingQueue<Socket> openConnections = new ArrayBlockingQueue<>(MAX_CONNECTIONS); // oldest first
+    private final ArrayBlockingQueue<Socket> openConnections =
+            new ArrayBlockingQueue<>(MAX_CONNECTIONS); // oldest first
     private final ResponseRateLimiter rateLimiter = new ResponseRateLimiter(); // confined to the UDP thread
 
     public DnsServer(InetSocketAddress address, DnsResolver resolver) throws IOException {
@@ -93,12 +94,14 @@ public final class DnsServer implements AutoCloseable {
             try {
                 Socket socket = tcpListener.accept();
                 // Evict the oldest connection, so that idle ones cannot lock clients out.
-                while (!openConnections.offer(socket)) if (openConnections.poll() instanceof Socket oldest) oldest.close();
+                while (!openConnections.offer(socket))
+                    if (openConnections.poll() instanceof Socket oldest) oldest.close();
                 Thread.ofVirtual().start(() -> serveTcp(socket));
             } catch (IOException e) {
                 if (tcpListener.isClosed()) return;
                 LOG.debug("cannot accept a DNS connection: {}", e.toString());
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100)); // back off, e.g. when out of file descriptors
+                LockSupport.parkNanos(
+                        TimeUnit.MILLISECONDS.toNanos(100)); // back off, e.g. when out of file descriptors
             }
         }
     }
@@ -144,15 +147,19 @@ public final class DnsServer implements AutoCloseable {
         if (question != null) response.addRecord(question, Section.QUESTION);
         OPTRecord edns = query.getOPT();
         boolean unsupportedVersion = edns != null && edns.getVersion() > 0;
-        if (queryHeader.getOpcode() != Opcode.QUERY) response.getHeader().setRcode(Rcode.NOTIMP); // such as a dynamic update
+        if (queryHeader.getOpcode() != Opcode.QUERY)
+            response.getHeader().setRcode(Rcode.NOTIMP); // such as a dynamic update
         else if (question == null || query.getSection(Section.QUESTION).size() > 1)
             response.getHeader().setRcode(Rcode.FORMERR);
         else if (!unsupportedVersion) respond(question, response);
         if (edns != null)
-            response.addRecord(new OPTRecord(MAX_UDP_BYTES, unsupportedVersion ? Rcode.BADVERS >> 4 : 0, 0), Section.ADDITIONAL);
+            response.addRecord(
+                    new OPTRecord(MAX_UDP_BYTES, unsupportedVersion ? Rcode.BADVERS >> 4 : 0, 0), Section.ADDITIONAL);
         int maxBytes = tcp
                 ? 0xFFFF
-                : edns == null ? DEFAULT_UDP_BYTES : Math.clamp(edns.getPayloadSize(), DEFAULT_UDP_BYTES, MAX_UDP_BYTES);
+                : edns == null
+                        ? DEFAULT_UDP_BYTES
+                        : Math.clamp(edns.getPayloadSize(), DEFAULT_UDP_BYTES, MAX_UDP_BYTES);
         return truncate(response, maxBytes);
     }
 

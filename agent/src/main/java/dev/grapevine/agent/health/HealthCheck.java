@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HealthCheck {
     static final int MAX_OUTPUT_CHARS = 200; // characters; the output is replicated to all members
-    private static final long OUTPUT_UPDATE_INTERVAL_NANOS = 60_000_000_000L; // between updates that change only the output
+    private static final long OUTPUT_UPDATE_INTERVAL_NANOS =
+            60_000_000_000L; // between updates that change only the output
 
     /** The outcome of one run. */
     record Result(Health health, String output) {}
@@ -137,7 +138,8 @@ public final class HealthCheck {
         long nowNanos = System.nanoTime();
         if (newHealth == Health.CRITICAL && health != Health.CRITICAL) criticalSinceNanos = nowNanos;
         // The output may differ on every run and each change is gossiped, so rate-limit those changes.
-        if (health != newHealth || newHealth != Health.PASSING && nowNanos - outputUpdatedNanos >= OUTPUT_UPDATE_INTERVAL_NANOS) {
+        if (health != newHealth
+                || newHealth != Health.PASSING && nowNanos - outputUpdatedNanos >= OUTPUT_UPDATE_INTERVAL_NANOS) {
             output = text;
             outputUpdatedNanos = nowNanos;
         }
@@ -178,7 +180,8 @@ public final class HealthCheck {
             case SocketTimeoutException timeout ->
                 "timed out after " + spec.timeoutDuration().toMillis() + " ms";
             case UnknownHostException unknown -> "unknown host " + unknown.getMessage();
-            case ConnectException refused -> "cannot connect: " + Objects.requireNonNullElse(refused.getMessage(), "Connection refused");
+            case ConnectException refused ->
+                "cannot connect: " + Objects.requireNonNullElse(refused.getMessage(), "Connection refused");
             case NumberFormatException noPort -> "invalid port";
             case SSLException tls -> "TLS failed: " + root.getMessage();
             default -> "check failed: " + Objects.requireNonNullElse(failure.getMessage(), "unknown cause");

@@ -1,6 +1,7 @@
 package dev.grapevine.agent.health;
 
 import dev.grapevine.Service.Health;
+import dev.grapevine.agent.health.HealthCheck.Result;
 import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
 import java.io.IOException;
@@ -28,8 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-import dev.grapevine.agent.health.HealthCheck.Result;
-
 /** One run of an HTTP health check. Each run has its own client, so that it tests a new connection. */
 final class HttpCheck {
     private static final int MAX_REDIRECTS = 5;
@@ -54,7 +53,8 @@ final class HttpCheck {
     }
 
     Result run() throws IOException, InterruptedException {
-        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY);
+        HttpClient.Builder builder =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY);
         if (Boolean.TRUE.equals(spec.tlsSkipVerify())) builder.sslContext(InsecureTrustManager.context());
         HttpClient client = builder.build();
         try {
@@ -73,7 +73,9 @@ final class HttpCheck {
         String method = CheckSpec.isSet(spec.method()) ? String.valueOf(spec.method()) : "GET";
         Reply reply = send(client, request(uri, method));
         int maxRedirects = Boolean.TRUE.equals(spec.disableRedirects()) ? 0 : MAX_REDIRECTS;
-        for (int i = 0; i < maxRedirects && REDIRECT_STATUSES.contains(reply.status()) && reply.location() != null; i++) {
+        for (int i = 0;
+                i < maxRedirects && REDIRECT_STATUSES.contains(reply.status()) && reply.location() != null;
+                i++) {
             URI next = uri.resolve(reply.location());
             if (isHttps(uri) && !isHttps(next)) break;
             uri = next;
@@ -88,7 +90,8 @@ final class HttpCheck {
         InetAddress address = InetAddress.getByName(url.getHost()); // fails with a clearer error than the client's
         Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         // Headers may hold secrets, which must not follow a redirect to another host.
-        if (spec.header() != null && url.getHost().equalsIgnoreCase(toUrl(initialUri).getHost())) headers.putAll(spec.header());
+        if (spec.header() != null
+                && url.getHost().equalsIgnoreCase(toUrl(initialUri).getHost())) headers.putAll(spec.header());
         headers.putIfAbsent("User-Agent", List.of("Grapevine Health Check"));
         headers.putIfAbsent("Accept", List.of("*/*"));
         if (url.getUserInfo() != null) headers.putIfAbsent("Authorization", List.of(basicAuth(url.getUserInfo())));
@@ -97,7 +100,8 @@ final class HttpCheck {
         if (target.getHost() == null) {
             // The client rejects host names with an underscore, which containers often have: connect by address.
             String port = url.getPort() < 0 ? "" : ":" + url.getPort();
-            String host = address instanceof Inet6Address ? "[" + address.getHostAddress() + "]" : address.getHostAddress();
+            String host =
+                    address instanceof Inet6Address ? "[" + address.getHostAddress() + "]" : address.getHostAddress();
             headers.putIfAbsent("Host", List.of(url.getHost() + port));
             target = URI.create(url.getProtocol() + "://" + host + port + url.getFile());
         }
@@ -118,7 +122,10 @@ final class HttpCheck {
             HttpResponse<InputStream> response = client.send(request, BodyHandlers.ofInputStream());
             try (InputStream body = response.body()) {
                 String head = new String(body.readNBytes(HealthCheck.MAX_OUTPUT_CHARS), StandardCharsets.UTF_8);
-                return new Reply(response.statusCode(), response.headers().firstValue("Location").orElse(null), head);
+                return new Reply(
+                        response.statusCode(),
+                        response.headers().firstValue("Location").orElse(null),
+                        head);
             }
         });
         Thread.ofPlatform().daemon().name("http-check").start(exchange);

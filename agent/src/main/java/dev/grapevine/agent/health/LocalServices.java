@@ -45,7 +45,8 @@ public final class LocalServices implements AutoCloseable {
      * A service as stored in {@code services.json}, with the last results of its checks. The component names are the
      * file's keys.
      */
-    record StoredService(Registration registration, @Nullable Check maintenance, List<Check> checks) {}
+    record StoredService(
+            Registration registration, @Nullable Check maintenance, List<Check> checks) {}
 
     private static final class LocalService {
         final Registration registration;
@@ -176,7 +177,8 @@ public final class LocalServices implements AutoCloseable {
             // Registering again must not reset the status of unchanged checks.
             for (HealthCheck check : local.checks)
                 for (HealthCheck previousCheck : previous.checks)
-                    if (previousCheck.id.equals(check.id) && previousCheck.spec.equals(check.spec)) check.resume(previousCheck);
+                    if (previousCheck.id.equals(check.id) && previousCheck.spec.equals(check.spec))
+                        check.resume(previousCheck);
             local.maintenance = previous.maintenance;
         }
         put(local);
@@ -210,11 +212,11 @@ public final class LocalServices implements AutoCloseable {
     private void schedule(LocalService local, HealthCheck check) {
         long nanos = check.interval().toNanos();
         // Run soon, with jitter so that checks do not all fire together.
-        long initialDelay = check.isTtl()
-                ? nanos / 4
-                : ThreadLocalRandom.current().nextLong(Math.min(nanos, 1_000_000_000L));
+        long initialDelay =
+                check.isTtl() ? nanos / 4 : ThreadLocalRandom.current().nextLong(Math.min(nanos, 1_000_000_000L));
         long period = check.isTtl() ? Math.max(nanos / 4, 100_000_000L) : nanos;
-        local.scheduledRuns.add(scheduler.scheduleWithFixedDelay(() -> run(local, check), initialDelay, period, TimeUnit.NANOSECONDS));
+        local.scheduledRuns.add(
+                scheduler.scheduleWithFixedDelay(() -> run(local, check), initialDelay, period, TimeUnit.NANOSECONDS));
     }
 
     private void run(LocalService local, HealthCheck check) {
@@ -272,15 +274,15 @@ public final class LocalServices implements AutoCloseable {
         LocalService local = serviceOfCheck(checkId);
         for (HealthCheck check : local.checks) {
             if (!check.id.equals(checkId)) continue;
-            if (!check.isTtl())
-                throw new HttpException(400, "check '" + checkId + "' is not a TTL check");
+            if (!check.isTtl()) throw new HttpException(400, "check '" + checkId + "' is not a TTL check");
             check.report(health, note);
         }
         publish(local);
     }
 
     private LocalService serviceOfCheck(String id) {
-        for (LocalService local : servicesById.values()) for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
+        for (LocalService local : servicesById.values())
+            for (HealthCheck check : local.checks) if (check.id.equals(id)) return local;
         throw new HttpException(404, "unknown check ID: " + id);
     }
 
@@ -289,7 +291,8 @@ public final class LocalServices implements AutoCloseable {
         LocalService local = servicesById.get(id);
         if (local == null) throw new HttpException(404, "unknown service ID: " + id);
         String note = reason.isEmpty() ? "Maintenance mode is enabled for this service" : reason;
-        local.maintenance = enable ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
+        local.maintenance =
+                enable ? new Check(MAINTENANCE + id, "Service Maintenance Mode", Health.CRITICAL, note) : null;
         publish(local);
         scheduleWrite();
     }
@@ -311,13 +314,16 @@ public final class LocalServices implements AutoCloseable {
         LocalService local = serviceOfCheck(id);
         List<CheckSpec> checks = local.registration.allChecks();
         if (!checks.removeIf(existing -> id.equals(existing.explicitId())))
-            throw new HttpException(400, "check '" + id + "' is part of a service definition: register the service again without it");
+            throw new HttpException(
+                    400, "check '" + id + "' is part of a service definition: register the service again without it");
         register(local.registration.withChecks(checks), local.persistent);
     }
 
     /** Returns the services with the current results of their checks. */
     public synchronized Collection<Service> all() {
-        return servicesById.values().stream().map(LocalService::withCheckResults).toList();
+        return servicesById.values().stream()
+                .map(LocalService::withCheckResults)
+                .toList();
     }
 
     /** Schedules a write, which coalesces a burst of changes. */

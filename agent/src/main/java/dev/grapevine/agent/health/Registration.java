@@ -1,11 +1,11 @@
 package dev.grapevine.agent.health;
 
-import dev.grapevine.core.GoDuration;
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.grapevine.Service;
 import dev.grapevine.agent.http.HttpException;
 import dev.grapevine.agent.http.Json;
+import dev.grapevine.core.GoDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,7 +29,8 @@ public record Registration(
         @Nullable CheckSpec check,
         @Nullable List<CheckSpec> checks) {
     /** The instance's weight in DNS SRV records, by its health. */
-    public record Weights(@Nullable Integer passing, @Nullable Integer warning) {}
+    public record Weights(
+            @Nullable Integer passing, @Nullable Integer warning) {}
 
     /** A check definition. Exactly one of {@code http}, {@code tcp}, {@code args} and {@code ttl} is set. */
     public record CheckSpec(
@@ -54,7 +55,10 @@ public record Registration(
             @JsonAlias("success_before_passing") @Nullable Integer successBeforePassing,
             @JsonAlias("failures_before_warning") @Nullable Integer failuresBeforeWarning,
             @JsonAlias("failures_before_critical") @Nullable Integer failuresBeforeCritical,
-            @JsonAlias("deregister_critical_service_after") @Nullable String deregisterCriticalServiceAfter,
+
+            @JsonAlias("deregister_critical_service_after") @Nullable
+            String deregisterCriticalServiceAfter,
+
             @Nullable String grpc,
             @Nullable String udp,
             @Nullable String h2ping,
@@ -66,12 +70,14 @@ public record Registration(
         private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
         private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
-        @JsonIgnore boolean isEmpty() {
+        @JsonIgnore
+        boolean isEmpty() {
             return http == null && tcp == null && ttl == null && command().isEmpty() && unsupportedTarget() == null;
         }
 
         private @Nullable String unsupportedTarget() {
-            for (String target : new String[] {grpc, udp, h2ping, osService, dockerContainerId, aliasService, aliasNode})
+            for (String target :
+                    new String[] {grpc, udp, h2ping, osService, dockerContainerId, aliasService, aliasNode})
                 if (target != null && !target.isEmpty()) return target;
             return null;
         }
@@ -91,18 +97,18 @@ public record Registration(
          */
         void validate(boolean allowScripts) {
             if (unsupportedTarget() != null)
-                throw new HttpException(400, "unsupported check type: only HTTP, TCP, script and TTL checks are supported");
+                throw new HttpException(
+                        400, "unsupported check type: only HTTP, TCP, script and TTL checks are supported");
             int kinds = (isSet(http) ? 1 : 0)
                     + (isSet(tcp) ? 1 : 0)
                     + (isSet(ttl) ? 1 : 0)
                     + (command().isEmpty() ? 0 : 1);
-            if (kinds != 1) throw new HttpException(400, "a check needs exactly one of HTTP, TCP, Args and TTL, but has " + kinds);
+            if (kinds != 1)
+                throw new HttpException(400, "a check needs exactly one of HTTP, TCP, Args and TTL, but has " + kinds);
             if (!command().isEmpty() && !allowScripts)
-                throw new HttpException(
-                        403, "script checks are disabled: set checks.scripts = true");
+                throw new HttpException(403, "script checks are disabled: set checks.scripts = true");
             if (!isSet(ttl)) intervalDuration();
-            else if (!ttlDuration().isPositive())
-                throw new HttpException(400, "TTL must be positive: " + ttl);
+            else if (!ttlDuration().isPositive()) throw new HttpException(400, "TTL must be positive: " + ttl);
             timeoutDuration();
             deregisterAfter();
         }
@@ -124,7 +130,24 @@ public record Registration(
             return !parsed.isPositive() ? DEFAULT_TIMEOUT : parsed.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : parsed;
         }
 
-        Duration ttlDuration() { return parse("TTL", ttl); } Duration deregisterAfter() { return parse("DeregisterCriticalServiceAfter", deregisterCriticalServiceAfter); } /** Parses a duration field; returns zero if it is not set. */ private static Duration parse(String field, @Nullable String text) { if (text == null || text.isEmpty()) return Duration.ZERO; try { return Duration.ofNanos(GoDuration.parse(text)); } catch (IllegalArgumentException e) { throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + text + "'"); } } public static boolean isSet(@Nullable String text) {
+        Duration ttlDuration() {
+            return parse("TTL", ttl);
+        }
+
+        Duration deregisterAfter() {
+            return parse("DeregisterCriticalServiceAfter", deregisterCriticalServiceAfter);
+        }
+        /** Parses a duration field; returns zero if it is not set. */
+        private static Duration parse(String field, @Nullable String text) {
+            if (text == null || text.isEmpty()) return Duration.ZERO;
+            try {
+                return Duration.ofNanos(GoDuration.parse(text));
+            } catch (IllegalArgumentException e) {
+                throw new HttpException(400, field + " must be a duration such as 10s or 1m30s: '" + text + "'");
+            }
+        }
+
+        public static boolean isSet(@Nullable String text) {
             return text != null && !text.isEmpty();
         }
     }

@@ -1,16 +1,14 @@
 package dev.grapevine.agent.http;
 
-import org.eclipse.jetty.server.SecureRequestCustomizer;
-import io.javalin.compression.CompressionStrategy;
 import dev.grapevine.core.Address;
 import io.javalin.Javalin;
+import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
-import java.net.URL;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +19,7 @@ import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
@@ -66,14 +65,16 @@ public final class ApiServer implements AutoCloseable {
         this(address, tls, auth, routes, Timeouts.DEFAULT);
     }
 
-    ApiServer(InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, Timeouts timeouts)
+    ApiServer(
+            InetSocketAddress address, @Nullable SSLContext tls, AuthFilter auth, List<Route> routes, Timeouts timeouts)
             throws IOException {
         this.timeouts = timeouts;
         ServerSocketChannel channel = ServerSocketChannel.open();
         try {
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, ACCEPT_BACKLOG);
             InetSocketAddress bound = (InetSocketAddress) channel.getLocalAddress();
-            this.address = (tls == null ? "http://" : "https://") + Address.of(bound.getAddress().getAddress(), bound.getPort());
+            this.address = (tls == null ? "http://" : "https://")
+                    + Address.of(bound.getAddress().getAddress(), bound.getPort());
             this.javalin = Javalin.start(config -> {
                 configureServer(config, channel, tls);
                 configureRoutes(config, auth, routes);
@@ -97,10 +98,12 @@ public final class ApiServer implements AutoCloseable {
         config.jetty.addConnector((server, http) -> connector(server, http, channel, tls));
         // Keys and ids may contain "//", "%2F" and dot segments. This is safe because no path names a file.
         config.jetty.modifyHttpConfiguration(http -> http.setUriCompliance(UriCompliance.UNSAFE));
-        config.jetty.modifyServletContextHandler(handler -> handler.getServletHandler().setDecodeAmbiguousURIs(true));
+        config.jetty.modifyServletContextHandler(
+                handler -> handler.getServletHandler().setDecodeAmbiguousURIs(true));
     }
 
-    private ServerConnector connector(Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable SSLContext tls) {
+    private ServerConnector connector(
+            Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable SSLContext tls) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         HttpConnectionFactory factory = new HttpConnectionFactory(http);
         ServerConnector connector;
@@ -131,7 +134,9 @@ public final class ApiServer implements AutoCloseable {
                     throw new HttpException(404, "not found: " + context.method() + " " + context.path());
                 })
                 .addTo(config);
-        config.routes.exception(Exception.class, (failure, context) -> toResponse(failure, context).writeTo(context));
+        config.routes.exception(
+                Exception.class,
+                (failure, context) -> toResponse(failure, context).writeTo(context));
     }
 
     private static Response toResponse(Exception failure, Context context) {

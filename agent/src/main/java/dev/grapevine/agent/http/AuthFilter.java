@@ -36,8 +36,9 @@ public final class AuthFilter {
      */
     public static void checkProtected(InetSocketAddress address, String token, boolean open) {
         if (!address.getAddress().isLoopbackAddress() && token.isEmpty() && !open)
-            throw new IllegalArgumentException("unauthenticated access to " + address.getHostString() + ":" + address.getPort()
-                    + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true to allow it");
+            throw new IllegalArgumentException(
+                    "unauthenticated access to " + address.getHostString() + ":" + address.getPort()
+                            + ": set http.token (the variable GRAPEVINE_HTTP_TOKEN), or http.open = true to allow it");
     }
 
     /**
@@ -47,8 +48,7 @@ public final class AuthFilter {
      */
     void check(Context context) {
         if (token != null) {
-            if (!isToken(context.header("X-Consul-Token"))
-                    && !isToken(credential(context.header("Authorization")))) {
+            if (!isToken(context.header("X-Consul-Token")) && !isToken(credential(context.header("Authorization")))) {
                 boolean dashboard = context.path().equals("/");
                 if (dashboard) context.header("WWW-Authenticate", "Basic realm=\"Grapevine\"");
                 throw new HttpException(
@@ -58,14 +58,12 @@ public final class AuthFilter {
         } else {
             String host = host(context.header("Host"));
             if (!isAllowedHost(host))
-                throw new HttpException(
-                        403, "unknown host '" + host + "': use an IP address, or add it to http.names");
+                throw new HttpException(403, "unknown host '" + host + "': use an IP address, or add it to http.names");
         }
         String origin = context.header("Origin");
         String site = context.header("Sec-Fetch-Site");
         boolean crossSite = origin != null
-                ? !origin.equals((context.req().isSecure() ? "https://" : "http://")
-                        + context.header("Host"))
+                ? !origin.equals((context.req().isSecure() ? "https://" : "http://") + context.header("Host"))
                 : site != null && !site.equals("same-origin") && !site.equals("none");
         if (crossSite) throw new HttpException(403, "cross-site requests are not allowed");
     }

@@ -1,18 +1,17 @@
 package dev.grapevine.agent.http;
 
-import java.util.List;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** The dashboard, which loads nothing from other hosts, and the OpenAPI description of the endpoints that it reads. */
-public final class Dashboard  {
+public final class Dashboard {
     private static final String DIRECTORY = "/dev/grapevine/agent/http/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
     private static final String PAGE = DIRECTORY + "index.html";
@@ -61,7 +60,8 @@ public final class Dashboard  {
                                 : tag.group(2) + ">" + text(tag.group(3)) + "</script>"));
         // Names and tags are untrusted and must not close the script element.
         String data = Json.writeString(responses).replace("<", "\\u003c");
-        return page.replace("</main>", "</main>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>");
+        return page.replace(
+                "</main>", "</main>\n<script id=\"embedded\" type=\"application/json\">" + data + "</script>");
     }
 
     private static String read(String resource) {

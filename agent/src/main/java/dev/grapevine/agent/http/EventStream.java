@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -53,12 +52,13 @@ public final class EventStream implements Handler {
     }
 
     /** Streams events until the client disconnects or falls too far behind. */
-    @Override public void handle(Context context) {
+    @Override
+    public void handle(Context context) {
         ArrayBlockingQueue<Entry> queue = subscribe(context);
         try (OutputStream out = context.res().getOutputStream()) {
             context.header("Content-Type", "text/event-stream");
             context.header("Cache-Control", "no-store");
-            
+
             out.write(": cluster events\n\n".getBytes(StandardCharsets.UTF_8));
             out.flush();
             while (subscribers.contains(queue)) {
@@ -67,8 +67,8 @@ public final class EventStream implements Handler {
                 out.flush();
             }
         } catch (IOException disconnected) {
-// The usual end of a stream.
-} catch (InterruptedException e) {
+            // The usual end of a stream.
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             subscribers.remove(queue);

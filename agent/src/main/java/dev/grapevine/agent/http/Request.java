@@ -1,6 +1,5 @@
 package dev.grapevine.agent.http;
 
-import io.javalin.Javalin;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.net.URLDecoder;

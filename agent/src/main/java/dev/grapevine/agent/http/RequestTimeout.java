@@ -1,16 +1,15 @@
 package dev.grapevine.agent.http;
 
-import org.eclipse.jetty.io.ssl.SslConnection;
-import org.eclipse.jetty.io.Connection;
 import java.time.Duration;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpParser;
+import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.internal.HttpConnection;
-
-import java.util.concurrent.ScheduledExecutorService;
 import org.eclipse.jetty.util.component.AbstractLifeCycle;
 
 /**
@@ -41,7 +40,8 @@ final class RequestTimeout extends AbstractLifeCycle {
     private void closeExpired() {
         for (EndPoint endPoint : connector.getConnectedEndPoints()) {
             Connection connection = endPoint.getConnection();
-            if (connection instanceof SslConnection tls) connection = tls.getSslEndPoint().getConnection();
+            if (connection instanceof SslConnection tls)
+                connection = tls.getSslEndPoint().getConnection();
             if (connection instanceof HttpConnection http && isExpired(http)) endPoint.close();
         }
     }
@@ -51,7 +51,9 @@ final class RequestTimeout extends AbstractLifeCycle {
         // Before the first request, this also covers a stalled TLS handshake.
         if (parser.isStart())
             return connection.getMessagesIn() == 0
-                    && TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - connection.getCreatedTimeStamp()) > timeoutNanos;
-        return (parser.inHeaderState() || parser.inContentState()) && System.nanoTime() - parser.getBeginNanoTime() > timeoutNanos;
+                    && TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - connection.getCreatedTimeStamp())
+                            > timeoutNanos;
+        return (parser.inHeaderState() || parser.inContentState())
+                && System.nanoTime() - parser.getBeginNanoTime() > timeoutNanos;
     }
 }

@@ -3,7 +3,6 @@ package dev.grapevine.agent.http;
 import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Set;
 import org.eclipse.jetty.ee10.servlet.ServletContextResponse;
 
 /**
@@ -37,7 +36,10 @@ public record Response(int status, String contentType, byte[] body, Map<String, 
     void writeTo(Context context) {
         context.status(status);
         // Set below the servlet API, which would rewrite the value.
-        ServletContextResponse.getServletContextResponse(context.res()).getWrapped().getHeaders().put("Content-Type", contentType);
+        ServletContextResponse.getServletContextResponse(context.res())
+                .getWrapped()
+                .getHeaders()
+                .put("Content-Type", contentType);
         headers.forEach(context::header);
         context.header("X-Content-Type-Options", "nosniff");
         if (contentType.startsWith("text/html")) context.header("Content-Security-Policy", CONTENT_SECURITY_POLICY);

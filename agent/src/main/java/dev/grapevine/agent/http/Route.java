@@ -1,6 +1,5 @@
 package dev.grapevine.agent.http;
 
-import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
@@ -40,7 +39,8 @@ public record Route(Methods methods, String path, Handler handler) {
     public static Route route(Methods methods, String path, Endpoint endpoint) {
         int parameterStart = path.indexOf('<');
         return new Route(methods, path, context -> {
-            String parameter = parameterStart < 0 ? "" : context.req().getRequestURI().substring(parameterStart);
+            String parameter =
+                    parameterStart < 0 ? "" : context.req().getRequestURI().substring(parameterStart);
             endpoint.handle(new Request(context, parameter)).writeTo(context);
         });
     }
@@ -56,7 +56,8 @@ public record Route(Methods methods, String path, Handler handler) {
     }
 
     private void add(JavalinConfig config, String method, Handler target) {
-        for (String pattern : patterns()) config.routes.addHttpHandler(HandlerType.findOrCreate(method), pattern, target);
+        for (String pattern : patterns())
+            config.routes.addHttpHandler(HandlerType.findOrCreate(method), pattern, target);
     }
 
     /** Returns Javalin's patterns for the path. Its own parameters are not used, since they cannot be empty. */

@@ -1,6 +1,5 @@
 package dev.grapevine.agent.http;
 
-import dev.grapevine.Grapevine;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,4 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param error why the data is missing or stale; null if it is not
  */
 public record ServerStatus(
-        String system, String source, List<String> warnings, boolean ready, @Nullable String isolatedSince, @Nullable String error) {}
+        String system,
+        String source,
+        List<String> warnings,
+        boolean ready,
+        @Nullable String isolatedSince,
+        @Nullable String error) {}

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,7 +102,6 @@ class HttpCheckIT {
         Map<String, Object> header = Map.of("Header", Map.of("authorization", List.of("Bearer t")));
         assertThat(run("http://u:p@127.0.0.1:PORT/seen", header).output()).isEqualTo("HTTP 200 /seen [Bearer t]");
     }
-
 
     @Test
     void aRedirectIsCriticalIfTheCheckForbidsIt() throws Exception {

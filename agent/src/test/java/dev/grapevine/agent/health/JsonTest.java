@@ -4,18 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.grapevine.Service.Check;
 import dev.grapevine.Service.Health;
 import dev.grapevine.agent.health.LocalServices.StoredService;
 import dev.grapevine.agent.health.Registration.CheckSpec;
 import dev.grapevine.agent.http.Json;
-import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import tools.jackson.databind.json.JsonMapper;
 
 class JsonTest {
     private static final String WEB = """

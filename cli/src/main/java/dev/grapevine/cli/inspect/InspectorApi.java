@@ -1,5 +1,9 @@
 package dev.grapevine.cli.inspect;
 
+import static dev.grapevine.agent.http.Route.Methods.GET;
+import static dev.grapevine.agent.http.Route.Methods.READ;
+import static dev.grapevine.agent.http.Route.route;
+
 import dev.grapevine.agent.http.ApiServer;
 import dev.grapevine.agent.http.AuthFilter;
 import dev.grapevine.agent.http.ClusterEvent;
@@ -12,6 +16,7 @@ import dev.grapevine.agent.http.Request;
 import dev.grapevine.agent.http.Response;
 import dev.grapevine.agent.http.Route;
 import dev.grapevine.agent.http.ServerStatus;
+import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -25,12 +30,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-
-import static dev.grapevine.agent.http.Route.Methods.GET;
-import static dev.grapevine.agent.http.Route.Methods.READ;
-import static dev.grapevine.agent.http.Route.route;
-
-import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
 
 /** Serves the agent's dashboard, read-only, from the latest snapshot of an inspected cluster. */
 final class InspectorApi {
@@ -48,18 +47,26 @@ final class InspectorApi {
         String token = environment.getOrDefault("GRAPEVINE_HTTP_TOKEN", "");
         AuthFilter.checkProtected(address, token, "true".equals(environment.get("GRAPEVINE_HTTP_OPEN")));
         Set<String> hostNames = new HashSet<>(AuthFilter.localHostNames());
-        hostNames.addAll(List.of(environment.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
+        hostNames.addAll(
+                List.of(environment.getOrDefault("GRAPEVINE_HTTP_NAMES", "").split(",")));
         String chain = environment.getOrDefault("GRAPEVINE_HTTP_CERTIFICATE", "");
         String key = environment.getOrDefault("GRAPEVINE_HTTP_PRIVATE_KEY", "");
-        SSLContext tls = chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key));
+        SSLContext tls =
+                chain.isEmpty() && key.isEmpty() ? null : ReloadingKeyStore.context(Path.of(chain), Path.of(key));
         return new ApiServer(address, tls, new AuthFilter(token.isEmpty() ? null : token, hostNames), routes());
     }
 
     private List<Route> routes() {
         List<Route> routes = new ArrayList<>(List.of(
                 route(READ, "/v1/state", request -> Response.json(status(requireSnapshot(), error))),
-                route(READ, "/v1/members", request -> Response.json(requireSnapshot().members())),
-                route(READ, "/v1/views", request -> Response.json(requireSnapshot().views())),
+                route(
+                        READ,
+                        "/v1/members",
+                        request -> Response.json(requireSnapshot().members())),
+                route(
+                        READ,
+                        "/v1/views",
+                        request -> Response.json(requireSnapshot().views())),
                 route(READ, "/v1/why/<member>", this::why),
                 new Route(GET, "/v1/events", events)));
         routes.addAll(Dashboard.routes());
@@ -75,7 +82,8 @@ final class InspectorApi {
         Set<String> members = snapshot.members().stream().map(MemberInfo::name).collect(Collectors.toSet());
         if (previous != null) for (MemberInfo member : previous.members()) members.add(member.name());
         for (ClusterEvent event : snapshot.events())
-            if (!published.contains(event)) events.publish(members.contains(event.subject()) ? "member" : "event", event);
+            if (!published.contains(event))
+                events.publish(members.contains(event.subject()) ? "member" : "event", event);
     }
 
     /** Records a failed poll. The previous snapshot is still served, marked as stale. */
@@ -92,7 +100,8 @@ final class InspectorApi {
     private Response why(Request request) {
         InspectionSnapshot snapshot = requireSnapshot();
         String name = request.pathParam();
-        for (MemberInfo member : snapshot.members()) if (member.name().equals(name)) return Response.json(evidence(snapshot, member));
+        for (MemberInfo member : snapshot.members())
+            if (member.name().equals(name)) return Response.json(evidence(snapshot, member));
         throw new HttpException(404, "unknown member '" + name + "'");
     }
 

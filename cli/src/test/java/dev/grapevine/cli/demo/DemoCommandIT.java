@@ -31,7 +31,8 @@ class DemoCommandIT {
     @ParameterizedTest(name = "{0}, {1} nodes, {2} lost")
     @CsvSource({"push, 6, 0.0", "pull, 6, 0.0", "push-pull, 6, 0.0", "push-pull, 6, 0.2", "push-pull, 1, 0.0"})
     void everyNodeIsInformedAlongATree(String exchange, int nodes, String loss) {
-        Result result = demo("--json", "--nodes", "" + nodes, "--exchange", exchange, "--loss", loss, "--interval", "20ms");
+        Result result =
+                demo("--json", "--nodes", "" + nodes, "--exchange", exchange, "--loss", loss, "--interval", "20ms");
         assertThat(result.exit()).describedAs(result.err()).isZero();
         JsonNode document = JsonMapper.shared().readTree(result.out());
         assertThat(document.propertyNames())

@@ -43,7 +43,13 @@ class NodeCommandsIT {
         return Grapevine.builder(name).profile(Profile.LOCAL);
     }
 
-    private static void awaitOutput(StringWriter out, String expected) { org.awaitility.Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(out.toString()).contains(expected)); } private static String addr(Grapevine node) {
+    private static void awaitOutput(StringWriter out, String expected) {
+        org.awaitility.Awaitility.await()
+                .atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(out.toString()).contains(expected));
+    }
+
+    private static String addr(Grapevine node) {
         return "--addr=" + node.address();
     }
 
@@ -88,7 +94,12 @@ class NodeCommandsIT {
             StringWriter out = new StringWriter();
             Path page = folder.resolve("page.html");
             CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> Main.run(
-                    new PrintWriter(out), new PrintWriter(out), "watch", addr(a), "--interval=20ms", "--report=" + page));
+                    new PrintWriter(out),
+                    new PrintWriter(out),
+                    "watch",
+                    addr(a),
+                    "--interval=20ms",
+                    "--report=" + page));
             awaitOutput(out, "changes follow");
             try (Grapevine b = node("b").seeds(a.address().toString()).start()) {
                 awaitOutput(out, "b alive: its address is " + b.address());
@@ -117,7 +128,8 @@ class NodeCommandsIT {
             rejected.add(run("members", addr(encrypted), "--key-file=" + right));
             rejected.add(run("members", addr(plaintext), "--key-file=" + right));
             rejected.add(run("members", addr(plaintext), "--cluster=shop"));
-            assertThat(rejected).allMatch(result -> result.exit() == 1 && result.out().isEmpty());
+            assertThat(rejected)
+                    .allMatch(result -> result.exit() == 1 && result.out().isEmpty());
             assertThat(rejected.stream().map(Result::err))
                     .satisfiesExactly(
                             err -> assertThat(err).contains("requires the cluster's key"),

@@ -57,7 +57,8 @@ class SnapshotRendererTest {
                 .toList();
         List<ClusterEvent> events =
                 List.of(new ClusterEvent("", "event", "a\nforged", "b\nforged", List.of("c\nforged")));
-        InspectionSnapshot snapshot = new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
+        InspectionSnapshot snapshot =
+                new InspectionSnapshot("Serf", "10.0.0.1:1", members, List.of(), List.of(), events);
         assertThat(printed(snapshot).lines())
                 .noneMatch(line -> line.startsWith("forged"))
                 .filteredOn(line -> line.length() > 100)
@@ -78,7 +79,11 @@ class SnapshotRendererTest {
     @Test
     void eachEventShowsItsEvidence() {
         ClusterEvent failed = new ClusterEvent(
-                "2026-01-01T00:00:00Z", "failed", "b", "a majority declared b failed", List.of("a suspected it", "c too"));
+                "2026-01-01T00:00:00Z",
+                "failed",
+                "b",
+                "a majority declared b failed",
+                List.of("a suspected it", "c too"));
         InspectionSnapshot snapshot =
                 new InspectionSnapshot("Redis", "10.0.0.1:1", List.of(), List.of(), List.of(), List.of(failed));
         assertThat(printed(snapshot))

@@ -66,7 +66,8 @@ class HeadlessServiceIT {
         awaitEveryPod(platform, service, pod -> pod.members().equals(all));
     }
 
-    private static void awaitEveryPod(FakeKubernetes platform, String service, Predicate<Pod> condition) throws InterruptedException {
+    private static void awaitEveryPod(FakeKubernetes platform, String service, Predicate<Pod> condition)
+            throws InterruptedException {
         long start = System.nanoTime();
         List<Pod> waiting = new ArrayList<>(platform.pods(service));
         while (true) {
