@@ -2,10 +2,12 @@ package dev.grapevine.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import com.microsoft.playwright.Page;
 import dev.grapevine.Grapevine;
 import dev.grapevine.agent.health.InsecureTrustManager;
-import dev.grapevine.agent.http.Browser;
+import dev.grapevine.system.Chromium;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +46,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
@@ -61,11 +66,13 @@ import tools.jackson.databind.json.JsonMapper;
 /** Runs agents in this process and uses them over HTTP and DNS, as clients do. */
 @Timeout(120)
 class AgentIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<Agent> agents = new ArrayList<>();
 
     private Agent start(String name, Map<String, Object> overrides) {
-        Map<String, Object> options = new java.util.HashMap<>(Map.of(
+        Map<String, Object> options = new HashMap<>(Map.of(
                 "name", name, "bind", "127.0.0.1:0", "http.address", "127.0.0.1:0", "dns.address", "127.0.0.1:0"));
         if (!agents.isEmpty())
             options.put("join", List.of("127.0.0.1:" + agents.getFirst().node().port()));
@@ -94,16 +101,12 @@ class AgentIT {
         assertThat(response.statusCode()).as(path + ": " + response.body()).isEqualTo(200);
     }
 
-    private String awaitBody(Agent agent, String path, String expected) throws Exception {
-        while (true) {
-            HttpResponse<String> response = get(agent, path);
-            if (response.body().contains(expected)) return response.body();
-            Thread.sleep(50);
-        }
+    private String awaitBody(Agent agent, String path, String expected) {
+        return await().atMost(TIMEOUT).until(() -> get(agent, path).body(), body -> body.contains(expected));
     }
 
-    private void awaitWithout(Agent agent, String path, String unwanted) throws Exception {
-        while (get(agent, path).body().contains(unwanted)) Thread.sleep(50);
+    private void awaitWithout(Agent agent, String path, String unexpected) {
+        await().atMost(TIMEOUT).until(() -> get(agent, path).body(), body -> !body.contains(unexpected));
     }
 
     private static Message dnsQuery(Agent agent, String name, int type, boolean tcp) throws Exception {
@@ -137,7 +140,7 @@ class AgentIT {
 
         Message found = dnsQuery(c, "web.service.grapevine.", Type.SRV, false);
         assertThat(found.getSection(Section.ANSWER))
-                .extracting(each -> ((SRVRecord) each).getPort())
+                .extracting(record -> ((SRVRecord) record).getPort())
                 .containsExactlyInAnyOrder(8080, 8081);
         assertThat(dnsQuery(c, "V2.web.service.consul.", Type.A, true).getSection(Section.ANSWER))
                 .hasSize(1);
@@ -156,8 +159,7 @@ class AgentIT {
         put(c, "/v1/agent/service/register", "{\"Name\": \"other\"}");
         assertThat(blocked).as("another service changed").isNotDone();
         b.node().kill();
-        assertThat(blocked.get(60, TimeUnit.SECONDS).headers().firstValue("X-Consul-Index"))
-                .isNotEqualTo(index);
+        assertThat(index(blocked.get(40, TimeUnit.SECONDS))).isGreaterThan(Long.parseLong(index));
         String afterFailure = awaitBody(c, instances, "\"critical\"");
         assertThat(afterFailure).as("the evidence for the failure").contains("failed");
         assertThat(dnsQuery(c, "web.service.consul.", Type.A, false).getSection(Section.ANSWER))
@@ -231,7 +233,7 @@ class AgentIT {
         awaitBody(a, "/v1/health/service/com.example.web", "\"Port\":2");
         assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.SRV, false)
                         .getSection(Section.ANSWER))
-                .extracting(each -> ((SRVRecord) each).getPort())
+                .extracting(record -> ((SRVRecord) record).getPort())
                 .containsExactlyInAnyOrder(1, 2);
         assertThat(dnsQuery(a, "com.example.web.service.consul.", Type.A, false).getSection(Section.ANSWER))
                 .hasSize(1);
@@ -320,7 +322,7 @@ class AgentIT {
             assertThat(dnsQuery(a, "web.service.consul.", Type.A, true).getSection(Section.ANSWER))
                     .hasSize(1);
         } finally {
-            for (Socket each : idle) each.close();
+            for (Socket socket : idle) socket.close();
         }
     }
 
@@ -345,12 +347,12 @@ class AgentIT {
         Agent a =
                 start("a", Map.of("checks.scripts", true, "services", List.of(Map.of("Name", "own", "Check", check))));
         awaitBody(a, "/v1/health/service/own?passing", "own");
-        for (String[] each : new String[][] {
+        for (String[] row : new String[][] {
             {"service", "{\"Name\": \"x\", \"Check\": {\"Args\": [\"true\"], \"Interval\": \"1s\"}}"},
             {"check", "{\"Name\": \"x\", \"ServiceID\": \"own\", \"Script\": \"true\", \"Interval\": \"1s\"}"}
         }) {
-            HttpRequest request = request(a, "/v1/agent/" + each[0] + "/register")
-                    .PUT(BodyPublishers.ofString(each[1]))
+            HttpRequest request = request(a, "/v1/agent/" + row[0] + "/register")
+                    .PUT(BodyPublishers.ofString(row[1]))
                     .build();
             HttpResponse<String> rejected = http.send(request, BodyHandlers.ofString());
             assertThat(rejected.statusCode()).isEqualTo(403);
@@ -412,6 +414,42 @@ class AgentIT {
         assertThat(get(a, "/v1/catalog/services?wait=60s&index=" + list).body()).contains("new");
     }
 
+    private static long index(HttpResponse<String> response) {
+        return response.headers().firstValueAsLong("X-Consul-Index").orElseThrow();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            /v1/health/service/web | /v1/agent/service/register | {"Name": "web", "Port": 8081} | 8081
+            /v1/catalog/services   | /v1/agent/service/register | {"Name": "mail"}              | mail
+            /v1/kv/color           | /v1/kv/color               | blue                          | Ymx1ZQ==
+            /v1/event/list         | /v1/event/fire/deploy      | now                           | deploy
+            """)
+    void aBlockingQueryReturnsOnAChangeAndNotBefore(String watched, String path, String body, String expected)
+            throws Exception {
+        Agent a = start("a", Map.of());
+        Agent b = start("b", Map.of());
+        put(b, "/v1/agent/service/register", "{\"Name\": \"web\", \"Port\": 8080}");
+        awaitBody(a, "/v1/state", "\"ready\":true");
+        awaitBody(a, "/v1/catalog/services", "web");
+        // Listeners run asynchronously, so the index can still advance just after the service becomes visible.
+        long before = await().atMost(TIMEOUT)
+                .until(
+                        () -> index(get(a, watched)),
+                        index -> index == index(get(a, watched + "?wait=500ms&index=" + index)));
+
+        CompletableFuture<HttpResponse<String>> blocked =
+                http.sendAsync(request(a, watched + "?wait=5m&index=" + before).build(), BodyHandlers.ofString());
+        put(b, "/v1/kv/unrelated", "x");
+        awaitBody(a, "/v1/kv/unrelated", "unrelated");
+        await().during(Duration.ofSeconds(1)).until(() -> !blocked.isDone());
+
+        put(b, path, body);
+        HttpResponse<String> response = blocked.get(30, TimeUnit.SECONDS);
+        assertThat(response.body()).contains(expected);
+        assertThat(index(response)).isGreaterThan(before);
+    }
+
     private String index(Agent agent, String path) throws Exception {
         return get(agent, path).headers().firstValue("X-Consul-Index").orElseThrow();
     }
@@ -469,7 +507,7 @@ class AgentIT {
                     {"Name": "web", "Check": {"HTTP": "http://127.0.0.1:%d/", "Interval": "1s", "Timeout": "3s",
                      "Status": "passing"}}""".formatted(server.getLocalPort()));
             awaitBody(a, "/v1/health/service/web", "\"critical\"");
-            while (runs.get() < 2) Thread.sleep(50);
+            await().atMost(TIMEOUT).until(() -> runs.get() >= 2);
             assertThat(overlaps).hasValue(0);
         }
     }
@@ -509,12 +547,8 @@ class AgentIT {
         assertThat(get(a, "/v1/state").body()).contains("initial sync");
     }
 
-    private HttpResponse<String> awaitSuccess(Agent agent, String path) throws Exception {
-        while (true) {
-            HttpResponse<String> response = get(agent, path);
-            if (response.statusCode() == 200) return response;
-            Thread.sleep(50);
-        }
+    private HttpResponse<String> awaitSuccess(Agent agent, String path) {
+        return await().atMost(TIMEOUT).until(() -> get(agent, path), response -> response.statusCode() == 200);
     }
 
     @Test
@@ -534,7 +568,7 @@ class AgentIT {
         Agent a = start("a", Map.of("tags", Map.of("odd", unusualValue, "usual", "1")));
         Message found = dnsQuery(a, "a.node.consul.", Type.TXT, true);
         assertThat(found.getSection(Section.ANSWER))
-                .extracting(each -> ((TXTRecord) each)
+                .extracting(record -> ((TXTRecord) record)
                         .getStringsAsByteArrays().stream()
                                 .map(part -> new String(part, StandardCharsets.ISO_8859_1))
                                 .collect(Collectors.joining()))
@@ -590,10 +624,10 @@ class AgentIT {
                                 BodyHandlers.ofString())
                         .body());
         List<String> reached = new ArrayList<>();
-        for (JsonNode each : result.path("path")) {
-            if (reached.isEmpty()) assertThat(each.path("from").isNull()).isTrue();
-            else assertThat(reached).contains(each.path("from").asString());
-            reached.add(each.path("member").asString());
+        for (JsonNode hop : result.path("path")) {
+            if (reached.isEmpty()) assertThat(hop.path("from").isNull()).isTrue();
+            else assertThat(reached).contains(hop.path("from").asString());
+            reached.add(hop.path("member").asString());
         }
         assertThat(reached).containsExactlyInAnyOrder("a", "b", "c").startsWith("a");
     }
@@ -692,7 +726,7 @@ class AgentIT {
                 .header("User-Agent", "Mozilla/5.0")
                 .build();
         assertThat(http.send(image, BodyHandlers.ofString()).statusCode()).isEqualTo(405);
-        for (String[] each : new String[][] {
+        for (String[] row : new String[][] {
             {"/v1/kv/x?cas=0", "consensus"},
             {"/v1/session/create", "consensus"},
             {"/v1/txn", "consensus"},
@@ -701,9 +735,9 @@ class AgentIT {
             {"/v1/agent/check/pass/none", "unknown check"}
         }) {
             HttpResponse<String> rejected = http.send(
-                    request(b, each[0]).PUT(BodyPublishers.ofString("{}")).build(), BodyHandlers.ofString());
-            assertThat(rejected.statusCode()).as(each[0]).isGreaterThanOrEqualTo(400);
-            assertThat(rejected.body()).contains(each[1]);
+                    request(b, row[0]).PUT(BodyPublishers.ofString("{}")).build(), BodyHandlers.ofString());
+            assertThat(rejected.statusCode()).as(row[0]).isGreaterThanOrEqualTo(400);
+            assertThat(rejected.body()).contains(row[1]);
         }
         HttpRequest page = request(b, "/v1/agent/self")
                 .header("Origin", "http://elsewhere.example")
@@ -715,35 +749,36 @@ class AgentIT {
     }
 
     @Test
-    void theDashboardUpdatesLive(@TempDir Path directory) throws Exception {
+    void theDashboardUpdatesLive() throws Exception {
         Agent a = start("a", Map.of());
         Agent b = start("b", Map.of());
         put(b, "/v1/agent/service/register", "{\"Name\": \"<b>web\", \"Port\": 80}");
-        try (Browser browser = new Browser(directory)) {
-            browser.open(a.httpAddress() + "/");
+        try (Chromium browser = new Chromium()) {
+            Page page = browser.page();
+            page.navigate(a.httpAddress() + "/");
             browser.awaitText("#services", "<b>web");
             browser.awaitText("#summary", "2 alive");
-            assertThat(browser.run("getComputedStyle(document.body).getPropertyValue('--paper')"))
-                    .as("a color that all pages share")
-                    .isNotEmpty();
-            browser.run("document.querySelector('#message input').value = 'hello'");
-            browser.run("document.querySelector('#message button').click()");
+            assertThat(page.evaluate("getComputedStyle(document.body).getPropertyValue('--paper')"))
+                    .as("a color from the shared theme")
+                    .isNotEqualTo("");
+
+            page.fill("#message input", "hello");
+            page.click("#message button");
             browser.awaitText("#delivery", "2 of 2 members");
-            assertThat(browser.parts()).contains("services-part", "map-part", "traffic-part", "message-part");
-            browser.run(
-                    "[...document.querySelectorAll('#members button')].find(each => each.innerText == 'b').focus()");
+            assertThat(browser.sections()).contains("services-part", "map-part", "traffic-part", "message-part");
+
+            page.focus("#members button:text-is('b')");
             b.node().kill();
             browser.awaitText("#members", "failed");
-            assertThat(browser.run("document.activeElement.innerText"))
-                    .as("the keyboard stays at a member whose row has changed")
+            assertThat(page.locator(":focus").innerText())
+                    .as("the focus survives an update of the row")
                     .isEqualTo("b");
             browser.awaitText("#events", "b failed");
-            browser.awaitText("#trouble", "Nobody has answered");
+            browser.awaitText("#error", "No member has responded");
             browser.awaitText("#services", "0 of 1");
-            browser.run("document.querySelector('#search').value = 'none'; showMembers");
-            browser.run("document.querySelector('#search').dispatchEvent(new Event('input'))");
-            assertThat(browser.run("'' + document.querySelectorAll('#members tr').length"))
-                    .isEqualTo("0");
+
+            page.fill("#search", "none");
+            assertThat(page.locator("#members tr").count()).isZero();
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
@@ -44,9 +45,7 @@ class NodeCommandsIT {
     }
 
     private static void awaitOutput(StringWriter out, String expected) {
-        org.awaitility.Awaitility.await()
-                .atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(out.toString()).contains(expected));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(out.toString()).contains(expected));
     }
 
     private static String addr(Grapevine node) {

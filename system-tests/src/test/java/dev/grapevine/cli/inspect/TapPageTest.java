@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.agent.http.ApiServer;
-import dev.grapevine.agent.http.Browser;
 import dev.grapevine.agent.http.ClusterEvent;
 import dev.grapevine.agent.http.MemberView;
 import dev.grapevine.cli.inspect.InspectionSnapshot.MemberInfo;
+import dev.grapevine.system.Chromium;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
-/** A tap shows the page of the agent, live and as a file. */
+/** An inspector serves the agent's dashboard, live and as a report file. */
 @Timeout(120)
 class TapPageTest {
     private static InspectionSnapshot view(MemberInfo... members) {
@@ -40,27 +40,28 @@ class TapPageTest {
     void aBrowserShowsARealClusterLiveAndFromAReport(@TempDir Path folder) throws Exception {
         Path report = folder.resolve("report.html");
         try (RedisLab lab = new RedisLab();
-                Browser browser = new Browser(folder.resolve("browser"))) {
+                Chromium browser = new Chromium()) {
             List<Jedis> masters = lab.cluster();
             String first = RedisLab.at(masters.get(0)).toString();
             String gone = RedisLab.at(masters.get(1)).toString();
             try (RunningTap tap = new RunningTap("redis", first, "--report", report.toString())) {
-                browser.open(tap.address + "/");
+                browser.page().navigate(tap.address + "/");
                 browser.awaitText("#members", "slots=5000-9999");
-                browser.awaitText("#views-hint", "All 3 members");
+                browser.awaitText("#views-hint", "All 3 responding members");
                 lab.kill(masters.get(1));
                 browser.awaitText("#events", gone + " failed");
                 browser.awaitText("#views", "failed");
-                browser.awaitText("#silent", gone);
-                browser.awaitText("#remarks", "Nobody serves the slots 5000-9999");
-                assertThat(browser.parts()).isEqualTo("remarks-part members-part events-part views-part");
+                browser.awaitText("#unreachable", gone);
+                browser.awaitText("#warnings", "Nobody serves the slots 5000-9999");
+                assertThat(browser.sections())
+                        .containsExactly("warnings-part", "members-part", "events-part", "views-part");
                 lab.kill(masters.get(0));
-                browser.awaitText("#trouble", first);
+                browser.awaitText("#error", first);
             }
-            browser.open(report.toUri().toString());
+            browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "2 alive");
             browser.awaitText("#events", gone + " failed");
-            browser.run("document.querySelector('#members button').click()");
+            browser.page().locator("#members button").first().click();
             browser.awaitText("#why", "lists it as failed");
 
             String hostile = "</script><b>?%/x";
@@ -71,13 +72,12 @@ class TapPageTest {
             Files.writeString(
                     report,
                     InspectorApi.report(new InspectionSnapshot("Serf", "m1", many, views, List.of(), List.of())));
-            browser.open(report.toUri().toString());
+            browser.page().navigate(report.toUri().toString());
             browser.awaitText("#summary", "1 failed, 999 alive");
-            assertThat(browser.run("'' + document.querySelectorAll('#map .dot').length"))
-                    .isEqualTo("999");
-            browser.run("document.querySelector('#members-rest button').click()");
+            assertThat(browser.page().locator("#map .dot").count()).isEqualTo(999);
+            browser.page().locator("#members-rest button").first().click();
             browser.awaitText("#members", "m999");
-            browser.run("document.querySelector('#members button').click()");
+            browser.page().locator("#members button").first().click();
             browser.awaitText("#why", hostile);
             browser.awaitText("#why", "failed in the view of m1");
         }
@@ -91,7 +91,9 @@ class TapPageTest {
         try (ApiServer port = api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
             HttpRequest.Builder stranger = HttpRequest.newBuilder(URI.create(port.address() + "/v1/members"));
             HttpRequest.Builder user = stranger.copy().header("X-Consul-Token", "t");
-            assertThat(status(user)).as("it never says that there is nobody").isEqualTo(503);
+            assertThat(status(user))
+                    .as("no empty list before the first snapshot")
+                    .isEqualTo(503);
             api.update(view(seen("a", "alive", "web")));
             assertThat(status(user)).isEqualTo(200);
             assertThat(status(stranger)).isEqualTo(403);
@@ -117,7 +119,7 @@ class TapPageTest {
         List<ClusterEvent> events = differences.snapshot().events();
         assertThat(events)
                 .extracting(each -> each.subject() + " " + each.kind())
-                .containsExactly("a updated", "b refuted", "d joined", "c forgotten");
+                .containsExactly("a updated", "b refuted", "d joined", "c reaped");
         assertThat(events.getFirst().evidence()).containsExactly("role was 'web', now 'db'");
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.system.kubernetes;
 
-import static org.assertj.core.api.Assertions.fail;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.system.kubernetes.FakeKubernetes.Pod;
 import java.time.Duration;
@@ -70,13 +71,10 @@ class HeadlessServiceIT {
             throws InterruptedException {
         long start = System.nanoTime();
         List<Pod> waiting = new ArrayList<>(platform.pods(service));
-        while (true) {
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
             waiting.removeIf(condition);
-            if (waiting.isEmpty()) break;
-            if (System.nanoTime() - start > Duration.ofSeconds(60).toNanos())
-                fail("after a minute these pods are not as they should be: " + waiting);
-            Thread.sleep(20);
-        }
+            assertThat(waiting).as("pods that have not converged").isEmpty();
+        });
         System.out.println("   after " + (System.nanoTime() - start) / 1_000_000 + " ms");
     }
 }
