@@ -433,10 +433,11 @@ class AgentIT {
         awaitBody(a, "/v1/state", "\"ready\":true");
         awaitBody(a, "/v1/catalog/services", "web");
         // Listeners run asynchronously, so the index can still advance just after the service becomes visible.
-        long before = await().atMost(TIMEOUT)
-                .until(
-                        () -> index(get(a, watched)),
-                        index -> index == index(get(a, watched + "?wait=500ms&index=" + index)));
+        await().atMost(TIMEOUT).until(() -> {
+            long current = index(get(a, watched));
+            return current == index(get(a, watched + "?wait=500ms&index=" + current));
+        });
+        long before = index(get(a, watched));
 
         CompletableFuture<HttpResponse<String>> blocked =
                 http.sendAsync(request(a, watched + "?wait=5m&index=" + before).build(), BodyHandlers.ofString());
