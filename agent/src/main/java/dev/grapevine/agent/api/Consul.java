@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Service;
@@ -123,7 +124,7 @@ final class Consul {
     }
 
     /** A service instance and its node, flattened into one object. */
-    record CatalogService(
+    @JsonPropertyOrder("host") record CatalogService(
             @JsonUnwrapped Node host,
             String serviceId,
             String serviceName,

@@ -1,5 +1,6 @@
 package dev.grapevine.agent.api;
 
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.Query;
@@ -40,7 +41,7 @@ final class GrapevineEndpoints {
     private record MemberInfo(
             String name, String status, String address, Map<String, String> tags, List<String> services) {}
 
-    private record MemberWithRtt(
+    @JsonPropertyOrder("member") private record MemberWithRtt(
             @JsonUnwrapped MemberInfo member, @Nullable Double rttMillis) {}
 
     private record ServiceInfo(String name, List<InstanceInfo> instances) {}

@@ -20,7 +20,7 @@ final class InspectOptions {
     private static final int HTTP_PORT = 8500;
 
     @Option(
-            names = "--at",
+            names = "--addr",
             paramLabel = "HOST[:PORT]",
             description = "Any node of the cluster, instead of the argument.")
     private String address = "";

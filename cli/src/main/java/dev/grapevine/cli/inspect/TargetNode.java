@@ -25,7 +25,7 @@ final class TargetNode {
     private static final int CLOSING_MILLIS = 200;
 
     @Option(
-            names = "--at",
+            names = "--addr",
             paramLabel = "HOST[:PORT]",
             description = "Any node of the cluster (default: ${DEFAULT-VALUE}).")
     private String hostAndPort = "127.0.0.1:" + DEFAULT_PORT;

@@ -9,10 +9,10 @@ public final class PollOptions {
     @Option(names = "--once", description = "Poll once and exit.")
     private boolean once;
 
-    @Option(names = "--times", paramLabel = "N", description = "Exit after N polls (default: run until Ctrl-C).")
+    @Option(names = "--count", paramLabel = "N", description = "Exit after N polls (default: run until Ctrl-C).")
     private int count;
 
-    @Option(names = "--every", paramLabel = "TIME", description = "Time between polls (default: 1s; 2s for inspect).")
+    @Option(names = "--interval", paramLabel = "TIME", description = "Time between polls (default: 1s; 2s for inspect).")
     private Duration interval;
 
     /** Uses this interval unless {@code --interval} is given. */
@@ -37,8 +37,8 @@ public final class PollOptions {
 
     /** Polls until the count is reached, or indefinitely. */
     public void repeat(Output output, Poll poll, Sleeper sleeper) throws IOException, InterruptedException {
-        output.checkRange("--times", count, 0, Integer.MAX_VALUE);
-        if (interval.isZero()) throw output.usageError("--every must be at least 1ms");
+        output.checkRange("--count", count, 0, Integer.MAX_VALUE);
+        if (interval.isZero()) throw output.usageError("--interval must be at least 1ms");
         poll.run();
         for (long polls = 1; !once && polls != count; polls++) {
             sleeper.await(interval);
