@@ -124,7 +124,8 @@ final class Consul {
     }
 
     /** A service instance and its node, flattened into one object. */
-    @JsonPropertyOrder("host") record CatalogService(
+    @JsonPropertyOrder("host")
+    record CatalogService(
             @JsonUnwrapped Node host,
             String serviceId,
             String serviceName,

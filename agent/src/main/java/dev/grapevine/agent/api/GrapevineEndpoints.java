@@ -41,7 +41,8 @@ final class GrapevineEndpoints {
     private record MemberInfo(
             String name, String status, String address, Map<String, String> tags, List<String> services) {}
 
-    @JsonPropertyOrder("member") private record MemberWithRtt(
+    @JsonPropertyOrder("member")
+    private record MemberWithRtt(
             @JsonUnwrapped MemberInfo member, @Nullable Double rttMillis) {}
 
     private record ServiceInfo(String name, List<InstanceInfo> instances) {}

@@ -12,7 +12,10 @@ public final class PollOptions {
     @Option(names = "--count", paramLabel = "N", description = "Exit after N polls (default: run until Ctrl-C).")
     private int count;
 
-    @Option(names = "--interval", paramLabel = "TIME", description = "Time between polls (default: 1s; 2s for inspect).")
+    @Option(
+            names = "--interval",
+            paramLabel = "TIME",
+            description = "Time between polls (default: 1s; 2s for inspect).")
     private Duration interval;
 
     /** Uses this interval unless {@code --interval} is given. */
