@@ -40,7 +40,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks the dependencies between modules and the purity of protocols, as docs/architecture.md states them. */
 class ArchitectureTest {
     /** The modules that each module may depend on, by directory name. Every shipped module needs an entry. */
-    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(entry("core", Set.of()), entry("node", Set.of("core")), entry("sim", Set.of("core")), entry("testkit", Set.of("core", "node", "sim")), entry("micrometer", Set.of("core", "node")), entry("serf", Set.of("core", "node")), entry("redis", Set.of("core", "node")), entry("cassandra", Set.of("core", "node")), entry("bitcoin", Set.of("core", "node")), entry("serf-agent", Set.of("core", "node", "serf")), entry("agent", Set.of("core", "node", "micrometer")), entry("examples", Set.of("core", "node")), entry("cli", Set.of("core", "node", "sim", "agent", "serf", "serf-agent", "redis", "cassandra", "bitcoin")));
+    private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
+            entry("core", Set.of()),
+            entry("node", Set.of("core")),
+            entry("sim", Set.of("core")),
+            entry("testkit", Set.of("core", "node", "sim")),
+            entry("micrometer", Set.of("core", "node")),
+            entry("serf", Set.of("core", "node")),
+            entry("redis", Set.of("core", "node")),
+            entry("cassandra", Set.of("core", "node")),
+            entry("bitcoin", Set.of("core", "node")),
+            entry("serf-agent", Set.of("core", "node", "serf")),
+            entry("agent", Set.of("core", "node", "micrometer")),
+            entry("examples", Set.of("core", "node")),
+            entry(
+                    "cli",
+                    Set.of("core", "node", "sim", "agent", "serf", "serf-agent", "redis", "cassandra", "bitcoin")));
 
     private static final List<String> MODULES =
             ALLOWED_DEPENDENCIES.keySet().stream().sorted().toList();
@@ -75,8 +90,9 @@ class ArchitectureTest {
         classes()
                 .that(arePure(module))
                 .should()
-                .onlyDependOnClassesThat(resideInAnyPackage(
-                                "java..", "javax.crypto..", "org.jspecify..").or(arePure("core")).or(arePure(module))
+                .onlyDependOnClassesThat(resideInAnyPackage("java..", "javax.crypto..", "org.jspecify..")
+                        .or(arePure("core"))
+                        .or(arePure(module))
                         .or(describe(
                                 "match Serf's filters",
                                 type -> module.equals("serf")
@@ -164,9 +180,14 @@ class ArchitectureTest {
     }
 
     /** Everything in a protocol module is pure, except its package {@code node}, which runs the machine on sockets. */
-private static DescribedPredicate<JavaClass> arePure(String module) { return areIn(module).and(describe("are outside its package node", type -> !type.getPackageName().endsWith(".node"))); }
+    private static DescribedPredicate<JavaClass> arePure(String module) {
+        return areIn(module)
+                .and(describe(
+                        "are outside its package node",
+                        type -> !type.getPackageName().endsWith(".node")));
+    }
 
-private static boolean isOurs(JavaClass type) {
+    private static boolean isOurs(JavaClass type) {
         return type.getPackageName().startsWith("dev.grapevine");
     }
 

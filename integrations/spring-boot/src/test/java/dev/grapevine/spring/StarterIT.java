@@ -1,7 +1,7 @@
 package dev.grapevine.spring;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.micrometer.GrapevineMetrics;
