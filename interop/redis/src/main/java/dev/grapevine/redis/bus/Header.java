@@ -17,7 +17,7 @@ import java.util.BitSet;
  * @param busPort the cluster bus port
  * @param flags see {@link Flags}
  * @param isDown whether the sender's cluster state is FAIL
- * @param messageFlags the {@code mflags} field; see the constants
+ * @param messageFlags the mflags field of Redis; see the constants
  */
 public record Header(
         int port,
