@@ -1,9 +1,9 @@
 /** Gossip protocols and the native wire format, without sockets, threads or clocks. */
-@SuppressWarnings("module") // the modules that see more are built after this one
+@SuppressWarnings("module") // the targets of the qualified exports are built after this module
 module dev.grapevine.core {
     requires static transitive org.jspecify;
 
-    // The types that users of a node meet, and the contract of machines.
+    // The types that appear in the public API, and the machine contract.
     exports dev.grapevine.coordinates;
     exports dev.grapevine.core;
     exports dev.grapevine.membership;

@@ -76,7 +76,7 @@ public final class ReconcileBench {
         perform(nodes.get(0).start(address(1), 0));
         for (Sent next; (next = link.poll()) != null; ) {
 
-            perform(nodes.get(next.to()).received(address(1 - next.to()), next.message(), 0));
+            perform(nodes.get(next.to()).onMessage(address(1 - next.to()), next.message(), 0));
         }
         long took = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
         if (sets.get(0).digest() != sets.get(1).digest())
@@ -95,13 +95,13 @@ public final class ReconcileBench {
                     bytes += message.sizeBytes();
                     link.add(new Sent(to.port() - 1, message));
                 }
-                case Effect.Begun begun -> {}
+                case Effect.Started begun -> {}
                 case Effect.Ended ended -> {
                     method = ended.method();
                     trips += ended.roundTrips();
-                    bytes += 6L * ended.onlyThere().length; // to request them
-                    give(address(0), ended.onlyThere());
-                    give(ended.peer(), ended.onlyHere());
+                    bytes += 6L * ended.remoteOnly().length; // to request them
+                    give(address(0), ended.remoteOnly());
+                    give(ended.peer(), ended.localOnly());
                 }
             }
         }

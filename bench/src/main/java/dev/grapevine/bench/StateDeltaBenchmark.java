@@ -110,7 +110,7 @@ public class StateDeltaBenchmark {
         }
         long origin = replica.nodeStateOrigin().hash();
         ask = new Input.Received<>(
-                PEER, new StateMessage.Request(List.of(new StateMessage.Mark(origin, FACTS - lacking, 0))));
+                PEER, new StateMessage.Request(List.of(new StateMessage.OriginVersion(origin, FACTS - lacking, 0))));
     }
 
     /** Answers one request; returns how many messages that took. */

@@ -6,11 +6,11 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 
 /**
- * Half of an exchange about one aggregate: a node offers its mass, and the other one answers with the flow that moved to it.
+ * One half of an averaging exchange: a node offers its mass, and the peer replies with the flow that it took.
  *
  * @param epoch {@code 0..MAX_EPOCH}
- * @param sequence the offering node's number for this exchange; repetitions have the same number
- * @param leader the smallest random number of a node that the sender knows; the mass's weight belongs to that node
+ * @param sequence the initiator's number for this exchange; retries reuse it
+ * @param leader the smallest random node id that the sender knows; the mass's weight belongs to that node
  */
 public record AggregateMessage(
         String name, long epoch, boolean isFlow, int sequence, long leader, Mass mass, double min, double max)
@@ -39,15 +39,15 @@ public record AggregateMessage(
                         f.f64(mass.count(), MAX_SHARE),
                         f.f64(mass.nodes(), MAX_SHARE),
                         f.f64(mass.weight(), MAX_SHARE),
-                        mass.histogram().pass(f)),
+                        mass.histogram().visitFields(f)),
                 f.f64(min, Double.POSITIVE_INFINITY),
                 f.f64(max, Double.POSITIVE_INFINITY));
     }
 
     /**
-     * Reads one message, which must fill the buffer.
+     * Decodes one message, which must fill the buffer.
      *
-     * @throws MalformedPacketException if these bytes are no message, too long, or a number is out of range
+     * @throws MalformedPacketException if the bytes are not a valid message, or a number is out of range
      */
     public static AggregateMessage decode(ByteBuffer from) {
         Fields f = Fields.reader(from);

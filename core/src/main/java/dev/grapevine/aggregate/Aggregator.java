@@ -14,30 +14,27 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes statistics over all nodes by push-pull averaging (Jelasity, Montresor, Babaoglu, 2005). In every cycle each
- * node averages its numbers with one random peer, which reduces the variance over all nodes to 0.30. After some cycles
- * an epoch ends: the node publishes the result, and all nodes start again with their present values. So changed values
- * and crashed nodes disappear with the next epoch. The node whose epoch ends first takes the others along; clocks are
- * not compared.
+ * Computes cluster-wide statistics by push-pull averaging (Jelasity, Montresor, Babaoglu, 2005). In every cycle each
+ * node averages with one random peer, which multiplies the variance across nodes by 0.30. At the end of an epoch the
+ * node publishes the result, and all nodes restart from their current values, which discards changed values and crashed
+ * nodes. The first node to end an epoch pulls the others along; clocks are not compared.
  *
- * <p>A lost message loses no mass. The responder computes the flow that makes both sides equal, adds it, and sends it
- * back. It answers a repeated offer with the same flow. The initiator subtracts the flow when the answer arrives,
- * whatever changed there meanwhile. So once all answers have arrived, the sum over all nodes is the same as before. A
- * node that joins during an epoch only adds to the sums.
+ * <p>Mass is conserved under message loss. The responder computes the flow that equalizes both sides, adds it, and
+ * sends it back; a retried offer gets the same flow, so it is idempotent. The initiator subtracts the flow when the
+ * reply arrives, whatever changed meanwhile. A node that joins during an epoch only adds to the sums.
  *
- * <p>To count the nodes, one node must start with weight 1 and all others with 0. Every node starts as its own leader
- * under a random number. A node that learns of a smaller number drops its own weight and follows that leader.
+ * <p>Counting nodes requires weight 1 on one node and 0 on all others. Every node starts as its own leader with a
+ * random id. A node that learns of a smaller id drops its weight and follows that leader.
  *
- * <p>An aggregate ends on a node after an epoch in which no value reached it. Then it costs nothing, and its name is
- * free.
+ * <p>A node drops an aggregate after an epoch in which it saw no value for it.
  */
 public final class Aggregator implements Protocol<AggregateMessage, AggregateCommand> {
     /** In each cycle a node averages with one random peer. */
     static final long CYCLE_NANOS = 500_000_000L;
 
     /**
-     * After so many cycles all nodes start again with their present values: about log3 of the nodes to agree on the
-     * leader, and 2 for each decimal place of the result.
+     * Cycles until all nodes restart from their current values: about log3(N) to agree on the leader, plus 2 per
+     * decimal digit of the result.
      */
     static final int CYCLES_PER_EPOCH = 30;
 
@@ -46,10 +43,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     // Offers are sent up to 12 times, 150 ms apart: at 20 % loss one in 30,000 fails.
     private static final long RETRY_NANOS = 150_000_000L;
-    private static final int ATTEMPTS = 12;
-    private static final int MAX_ANSWERED = 1024; // most recent flows kept for repeated offers, per aggregate
+    private static final int MAX_ATTEMPTS = 12;
+    private static final int MAX_CACHED_REPLIES = 1024; // recent flows kept per aggregate, for retried offers
     private static final int MAX_OFFERED = 8;
-    private static final int YOUNG = 3; // an epoch is young in its first third
+    private static final int EARLY_DIVISOR = 3; // a first value still counts in the first third of an epoch
 
     private sealed interface Timer {
         record Cycle(Aggregate aggregate) implements Timer {}
@@ -61,7 +58,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
 
     private record Offered(Address peer, AggregateMessage offer, int attempts) {}
 
-    /** What this node has of one aggregate. */
+    /** This node's state for one aggregate. */
     static final class Aggregate {
         final String name;
 
@@ -81,19 +78,19 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         AggregateResult completed;
 
         final LinkedHashMap<Integer, Offered> offered = new LinkedHashMap<>();
-        final LinkedHashMap<Served, AggregateMessage> answered = new LinkedHashMap<>();
+        final LinkedHashMap<Served, AggregateMessage> replies = new LinkedHashMap<>();
 
         Aggregate(String name) {
             this.name = name;
         }
 
-        AggregateMessage share(boolean isFlow, int exchange, Mass part) {
+        AggregateMessage toMessage(boolean isFlow, int exchange, Mass part) {
             return new AggregateMessage(name, epoch, isFlow, exchange, leader, part, min, max);
         }
 
-        void widen(AggregateMessage theirs) {
-            min = Math.min(min, theirs.min());
-            max = Math.max(max, theirs.max());
+        void widen(AggregateMessage remote) {
+            min = Math.min(min, remote.min());
+            max = Math.max(max, remote.max());
         }
 
         /** Adds this node's value to the sums, like that of a node that joins during an epoch. */
@@ -105,12 +102,12 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         }
 
         /** Follows the smaller leader, and returns a peer's mass. A former leader's weight counts on neither side. */
-        Mass meet(AggregateMessage theirs) {
-            if (theirs.leader() < leader) {
-                leader = theirs.leader();
+        Mass followLeader(AggregateMessage remote) {
+            if (remote.leader() < leader) {
+                leader = remote.leader();
                 mass = mass.withWeight(0);
             }
-            return theirs.leader() == leader ? theirs.mass() : theirs.mass().withWeight(0);
+            return remote.leader() == leader ? remote.mass() : remote.mass().withWeight(0);
         }
 
         boolean hasValues() {
@@ -131,7 +128,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
                     any ? mass.sum() / mass.count() : Double.NaN,
                     hasValues() ? min : Double.NaN,
                     hasValues() ? max : Double.NaN,
-                    mass.histogram().spread(min, max));
+                    mass.histogram().toDistribution(min, max));
         }
     }
 
@@ -142,7 +139,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the present input
     private long nowNanos;
 
-    /** @param random for this node alone */
+    /** Creates the protocol; {@code random} must be exclusive to this node. */
     public Aggregator(RandomGenerator random) {
         this(CYCLES_PER_EPOCH, random);
     }
@@ -160,24 +157,24 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     @Override
     public void handle(
             Input<AggregateMessage, AggregateCommand> input,
-            ProtocolContext moment,
+            ProtocolContext context,
             List<Effect<AggregateMessage>> effects) {
         this.effects = effects;
-        nowNanos = moment.nowNanos();
+        nowNanos = context.nowNanos();
         switch (input) {
-            case Input.Received(Address from, AggregateMessage message) -> received(from, message);
+            case Input.Received(Address from, AggregateMessage message) -> onMessage(from, message);
             case Input.CommandReceived(long id, AggregateCommand command) ->
-                effects.add(new Effect.Complete<>(id, answer(command)));
-            case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(moment);
-            default -> {} // peers are drawn when they are needed, and each epoch starts afresh
+                effects.add(new Effect.Complete<>(id, execute(command)));
+            case Input.Tick<AggregateMessage, AggregateCommand> tick -> tick(context);
+            default -> {} // peers are sampled on demand, and each epoch starts afresh
         }
     }
 
-    private Object answer(AggregateCommand command) {
+    private Object execute(AggregateCommand command) {
         switch (command) {
             case AggregateCommand.Contribute(String name, double value) -> {
                 if (!(Math.abs(value) <= AggregateMessage.MAX_VALUE))
-                    throw new IllegalArgumentException("a value must be a finite number up to 1e300, not " + value);
+                    throw new IllegalArgumentException("value must be finite and at most 1e300 in magnitude: " + value);
                 contribute(name, value);
             }
             case AggregateCommand.Withdraw(String name) -> {
@@ -187,20 +184,20 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             case AggregateCommand.Read(String name) -> {
                 Aggregate aggregate = aggregates.get(name);
                 if (aggregate == null)
-                    throw new IllegalArgumentException("this node knows of no member with a value of " + name);
+                    throw new IllegalArgumentException("unknown aggregate: " + name);
                 return aggregate.completed == null ? aggregate.result() : aggregate.completed;
             }
         }
         return true;
     }
 
-    private void tick(ProtocolContext moment) {
+    private void tick(ProtocolContext context) {
         for (Timer due; (due = timers.pollDue(nowNanos)) != null; ) {
             switch (due) {
-                case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, moment);
+                case Timer.Cycle(Aggregate aggregate) -> cycle(aggregate, context);
                 case Timer.Retry(Aggregate aggregate, int sequence) -> {
                     Offered offered = aggregate.offered.remove(sequence);
-                    if (offered != null && offered.attempts() < ATTEMPTS)
+                    if (offered != null && offered.attempts() < MAX_ATTEMPTS)
                         offer(aggregate, new Offered(offered.peer(), offered.offer(), offered.attempts() + 1));
                 }
             }
@@ -211,16 +208,16 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         Aggregate known = aggregates.get(name);
         if (known != null) {
             known.value = value;
-            if (!known.counted && YOUNG * known.cycles <= cyclesPerEpoch) known.count(value); // enough cycles remain
+            if (!known.counted && EARLY_DIVISOR * known.cycles <= cyclesPerEpoch) known.count(value); // enough cycles remain
             return;
         }
         int bytes = Wire.utf8Size(name);
         if (bytes < 1 || bytes > AggregateMessage.MAX_NAME_BYTES)
             throw new IllegalArgumentException(
-                    "an aggregate's name has 1 to " + AggregateMessage.MAX_NAME_BYTES + " bytes, not " + bytes);
+                    "aggregate name must be 1 to " + AggregateMessage.MAX_NAME_BYTES + " bytes of UTF-8: " + bytes);
         if (aggregates.size() >= MAX_NAMES)
             throw new IllegalArgumentException(
-                    "there are " + aggregates.size() + " aggregates already, the most allowed");
+                    "too many aggregates: the limit is " + MAX_NAMES + " aggregates");
         begin(new Aggregate(name), value, 1);
     }
 
@@ -235,7 +232,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private void restart(Aggregate aggregate, long epoch) {
         for (int sequence : aggregate.offered.keySet()) timers.cancel(new Timer.Retry(aggregate, sequence));
         aggregate.offered.clear();
-        aggregate.answered.clear();
+        aggregate.replies.clear();
         aggregate.epoch = epoch;
         aggregate.cycles = 0;
         aggregate.leader = random.nextLong() >>> 1;
@@ -266,17 +263,17 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         aggregates.remove(aggregate.name);
     }
 
-    private void cycle(Aggregate aggregate, ProtocolContext moment) {
+    private void cycle(Aggregate aggregate, ProtocolContext context) {
         timers.set(new Timer.Cycle(aggregate), nowNanos + CYCLE_NANOS);
         if (aggregate.cycles >= cyclesPerEpoch) complete(aggregate, aggregate.epoch + 1 & AggregateMessage.MAX_EPOCH);
         if (!aggregates.containsKey(aggregate.name)) return;
         aggregate.cycles++;
-        for (Address peer : moment.samplePeers(1)) offer(aggregate, peer);
+        for (Address peer : context.samplePeers(1)) offer(aggregate, peer);
     }
 
     private void offer(Aggregate aggregate, Address peer) {
         aggregate.sequence = aggregate.sequence + 1 & Integer.MAX_VALUE;
-        AggregateMessage offer = aggregate.share(false, aggregate.sequence, aggregate.mass);
+        AggregateMessage offer = aggregate.toMessage(false, aggregate.sequence, aggregate.mass);
         if (aggregate.offered.size() >= MAX_OFFERED) {
             int oldest = aggregate.offered.pollFirstEntry().getKey();
             timers.cancel(new Timer.Retry(aggregate, oldest));
@@ -290,10 +287,10 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         effects.add(new Effect.Send<>(offered.peer(), offered.offer()));
     }
 
-    private void received(Address from, AggregateMessage message) {
+    private void onMessage(Address from, AggregateMessage message) {
         Aggregate aggregate = aggregates.get(message.name());
         if (message.isFlow()) {
-            if (aggregate != null && message.epoch() == aggregate.epoch) flowed(aggregate, from, message);
+            if (aggregate != null && message.epoch() == aggregate.epoch) onFlow(aggregate, from, message);
             return;
         }
         if (aggregate == null) {
@@ -303,40 +300,43 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             begin(aggregate, null, message.epoch());
         }
         if (isNewer(aggregate.epoch, message.epoch())) {
-            offer(aggregate, from); // that epoch has ended, and the peer begins this one
+            offer(aggregate, from); // the peer's epoch has ended; this offer moves it to ours
             return;
         }
         if (isNewer(message.epoch(), aggregate.epoch)) complete(aggregate, message.epoch());
         if (aggregates.containsKey(message.name())) respond(aggregate, from, message);
     }
 
-    /** Compares epochs in a circle (RFC 1982), so that there is always a next one, whatever a peer sends. */
-    private static boolean isNewer(long epoch, long than) {
-        int ahead = (int) (epoch - than);
-        return ahead > 0 || ahead == Integer.MIN_VALUE && epoch > than;
+    /**
+     * Compares epochs by serial number arithmetic (RFC 1982), so that there is always a next one, whatever a peer
+     * sends.
+     */
+    private static boolean isNewer(long epoch, long other) {
+        int ahead = (int) (epoch - other);
+        return ahead > 0 || ahead == Integer.MIN_VALUE && epoch > other;
     }
 
     private void respond(Aggregate aggregate, Address from, AggregateMessage offer) {
         Served served = new Served(from, offer.sequence());
-        AggregateMessage answer = aggregate.answered.get(served);
-        if (answer == null) {
-            Mass theirs = aggregate.meet(offer);
-            Mass flow = aggregate.mass.flowFrom(theirs);
+        AggregateMessage reply = aggregate.replies.get(served);
+        if (reply == null) {
+            Mass remote = aggregate.followLeader(offer);
+            Mass flow = aggregate.mass.flowFrom(remote);
             aggregate.mass = aggregate.mass.plus(flow, 1);
-            answer = aggregate.share(true, offer.sequence(), flow);
+            reply = aggregate.toMessage(true, offer.sequence(), flow);
             aggregate.widen(offer);
-            if (aggregate.answered.size() >= MAX_ANSWERED) aggregate.answered.pollFirstEntry();
-            aggregate.answered.put(served, answer);
+            if (aggregate.replies.size() >= MAX_CACHED_REPLIES) aggregate.replies.pollFirstEntry();
+            aggregate.replies.put(served, reply);
         }
-        effects.add(new Effect.Send<>(from, answer));
+        effects.add(new Effect.Send<>(from, reply));
     }
 
-    private void flowed(Aggregate aggregate, Address from, AggregateMessage flow) {
+    private void onFlow(Aggregate aggregate, Address from, AggregateMessage flow) {
         Offered offered = aggregate.offered.get(flow.sequence());
         if (offered == null || !offered.peer().equals(from)) return;
         aggregate.offered.remove(flow.sequence());
         timers.cancel(new Timer.Retry(aggregate, flow.sequence()));
-        Mass moved = aggregate.meet(flow);
+        Mass moved = aggregate.followLeader(flow);
         aggregate.mass = aggregate.mass.plus(moved, -1);
         aggregate.widen(flow);
     }

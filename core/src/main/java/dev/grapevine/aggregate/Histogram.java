@@ -8,24 +8,23 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * A histogram with buckets of equal relative width (DDSketch: Masson, Rim, Lee, VLDB 2019), so that the error of a
- * quantile is at most 2 % of its value. Nodes average two histograms bucket by bucket, so the result covers all values
- * and does not depend on random samples. Above {@value #MAX_BUCKETS} buckets the lowest two are merged, which makes low
- * quantiles less exact.
+ * A histogram with logarithmic buckets (DDSketch: Masson, Rim, Lee, VLDB 2019), so that a quantile has a relative error
+ * of at most 2 %. Nodes average histograms bucket by bucket, so the result covers all values without sampling. Above
+ * {@value #MAX_BUCKETS} buckets the lowest two are merged, which makes low quantiles less accurate.
  *
- * <p>The key of a bucket is 0 for values nearer to 0 than 1e-9, and grows with the value.
+ * <p>A bucket's key is 0 for magnitudes below 1e-9, and grows with the value. The arrays must not be modified.
  *
  * @param keys of the buckets, ascending
- * @param shares of the buckets; they may be negative. Nobody changes these arrays
+ * @param weights of the buckets; may be negative
  */
-public record Histogram(int[] keys, double[] shares) {
+public record Histogram(int[] keys, double[] weights) {
     static final Histogram EMPTY = new Histogram(new int[0], new double[0]);
     static final int MAX_BUCKETS = 96;
 
     static final double ACCURACY = 0.02;
     private static final double GAMMA = (1 + ACCURACY) / (1 - ACCURACY);
     private static final double LOG_GAMMA = StrictMath.log(GAMMA);
-    private static final double SMALLEST = 1e-9;
+    private static final double MIN_MAGNITUDE = 1e-9;
     private static final int OFFSET = 1 << 15; // above log_gamma(1e9), so that keys of positive values are positive
 
     static Histogram of(double value) {
@@ -35,7 +34,7 @@ public record Histogram(int[] keys, double[] shares) {
     /** The key of a value's bucket. */
     static int key(double value) {
         double magnitude = Math.abs(value);
-        if (magnitude < SMALLEST) return 0;
+        if (magnitude < MIN_MAGNITUDE) return 0;
         int index = OFFSET + (int) Math.ceil(StrictMath.log(magnitude) / LOG_GAMMA);
         return value > 0 ? index : -index;
     }
@@ -47,12 +46,12 @@ public record Histogram(int[] keys, double[] shares) {
         return key > 0 ? magnitude : -magnitude;
     }
 
-    /** This plus {@code scale} times the other. */
+    /** Returns this plus {@code scale} times the other. */
     Histogram plus(Histogram other, double scale) {
         TreeMap<Integer, Double> sum = new TreeMap<>();
-        for (int i = 0; i < keys.length; i++) sum.put(keys[i], shares[i]);
+        for (int i = 0; i < keys.length; i++) sum.put(keys[i], weights[i]);
         for (int i = 0; i < other.keys.length; i++) {
-            sum.merge(other.keys[i], scale * other.shares[i], Double::sum);
+            sum.merge(other.keys[i], scale * other.weights[i], Double::sum);
             if (sum.size() <= MAX_BUCKETS) continue;
             double lowest = sum.pollFirstEntry().getValue();
             sum.merge(sum.firstKey(), lowest, Double::sum);
@@ -62,34 +61,34 @@ public record Histogram(int[] keys, double[] shares) {
                 sum.values().stream().mapToDouble(Double::doubleValue).toArray());
     }
 
-    /** Half of each share, as precise as on the wire: both sides of an exchange must apply the same numbers. */
+    /** Halves each weight, rounded to wire precision, because both sides of an exchange must apply the same numbers. */
     Histogram half() {
         return new Histogram(
-                keys, Arrays.stream(shares).map(share -> (float) (share / 2)).toArray());
+                keys, Arrays.stream(weights).map(weight -> (float) (weight / 2)).toArray());
     }
 
-    /** Passes for each bucket the distance of its key from the one before, and its share as a float. */
-    Histogram pass(Fields f) {
+    /** Visits each bucket as a delta-encoded key and a float weight. */
+    Histogram visitFields(Fields f) {
         int size = f.count(keys.length, MAX_BUCKETS, 5);
         Histogram passed = f.isReading() ? new Histogram(new int[size], new double[size]) : this;
         for (int i = 0, before = 0; i < size; before = passed.keys[i++]) {
             long key = before + f.signed(passed.keys[i] - before);
-            float share = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.shares[i])));
+            float weight = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.weights[i])));
             if (!f.isReading()) continue;
-            f.check((i == 0 || key > before) && key == (int) key && Math.abs(share) <= AggregateMessage.MAX_SHARE);
+            f.check((i == 0 || key > before) && key == (int) key && Math.abs(weight) <= AggregateMessage.MAX_SHARE);
             passed.keys[i] = (int) key;
-            passed.shares[i] = share;
+            passed.weights[i] = weight;
         }
         return passed;
     }
 
     /** The buckets that are not empty, with values limited to {@code min} and {@code max}. */
-    AggregateResult.Distribution spread(double min, double max) {
+    AggregateResult.Distribution toDistribution(double min, double max) {
         List<AggregateResult.Distribution.Bucket> buckets = new ArrayList<>();
         for (int i = 0; i < keys.length; i++)
-            if (shares[i] > 0)
+            if (weights[i] > 0)
                 buckets.add(new AggregateResult.Distribution.Bucket(
-                        Math.max(min, Math.min(max, value(keys[i]))), shares[i]));
+                        Math.max(min, Math.min(max, value(keys[i]))), weights[i]));
         return new AggregateResult.Distribution(buckets);
     }
 }

@@ -1,20 +1,20 @@
 package dev.grapevine.aggregate;
 
 /**
- * A node's share of the total during averaging. The sum over all nodes and all messages on their way never changes,
- * while each node's part approaches the mean. So the quotient of two parts equals the quotient of the sums: {@code
- * sum/weight} is the sum of all values, since the weight of all nodes together is 1.
+ * A node's part of the totals during averaging. The sum over all nodes and messages in flight is invariant, while each
+ * node's part converges to the mean. So the ratio of two components equals the ratio of their totals: {@code
+ * sum/weight} is the sum of all values, because the total weight is 1.
  *
  * @param sum of values
  * @param count of nodes with a value
  * @param nodes that take part
  * @param weight initially 1 for the leader and 0 for all others
- * @param histogram of values, with a share for each
+ * @param histogram of values
  */
 public record Mass(double sum, double count, double nodes, double weight, Histogram histogram) {
     static final Mass NO_VALUE = new Mass(0, 0, 1, 0, Histogram.EMPTY);
 
-    /** What a value adds to the mass of its node. */
+    /** Returns the mass that one value contributes. */
     static Mass of(double value) {
         return new Mass(value, 1, 0, 0, Histogram.of(value));
     }
@@ -23,7 +23,7 @@ public record Mass(double sum, double count, double nodes, double weight, Histog
         return new Mass(sum, count, nodes, weight, histogram);
     }
 
-    /** This plus {@code scale} times the other. */
+    /** Returns this plus {@code scale} times the other. */
     Mass plus(Mass other, double scale) {
         return new Mass(
                 sum + scale * other.sum,

@@ -1,7 +1,6 @@
 /**
- * Statistics over the whole cluster without a central node. Each node may have a value, and all nodes learn the count,
- * sum, mean, extremes and quantiles of the values, and the number of nodes. They do so by averaging with one random
- * peer at a time.
+ * Decentralized aggregation by gossip averaging: every node learns the count, sum, mean, extremes and quantiles of all
+ * nodes' values, and the cluster size.
  */
 @NullMarked
 package dev.grapevine.aggregate;

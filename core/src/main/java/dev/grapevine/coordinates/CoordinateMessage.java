@@ -7,39 +7,39 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for the receiver's coordinate, with an empty message, or answers with the sender's: 8 axes, error, adjustment
- * and height as floats of two bytes. Their relative error of 1/2048 is smaller than that of a measurement.
+ * An empty request for the receiver's coordinate, or the response: 8 axes, error, adjustment and height as 16-bit
+ * floats. Their relative error of 1/2048 is below the measurement noise.
  *
- * @param place null to ask
+ * @param coordinate null in a request
  */
 @SuppressWarnings("exports") // for this project's own modules
-public record CoordinateMessage(@Nullable Coordinate place) implements Encodable {
-    private static final double MOST = 1000; // seconds
+public record CoordinateMessage(@Nullable Coordinate coordinate) implements Encodable {
+    private static final double MAX_SECONDS = 1000; // seconds
 
     @Override
     public CoordinateMessage visitFields(Fields f) {
-        if (!f.hasMore(place != null)) return this;
-        Coordinate passed = place == null ? Coordinate.origin() : place;
+        if (!f.hasMore(coordinate != null)) return this;
+        Coordinate passed = coordinate == null ? Coordinate.origin() : coordinate;
         double[] vec = passed.vec();
-        for (int i = 0; i < vec.length; i++) vec[i] = pass(vec[i], -MOST, MOST, f);
+        for (int i = 0; i < vec.length; i++) vec[i] = visitHalfFloat(vec[i], -MAX_SECONDS, MAX_SECONDS, f);
         return new CoordinateMessage(new Coordinate(
                 vec,
-                pass(passed.error(), 0, 1.6, f),
-                pass(passed.adjustment(), -MOST, MOST, f),
-                pass(passed.height(), Float.MIN_VALUE, MOST, f)));
+                visitHalfFloat(passed.error(), 0, 1.6, f),
+                visitHalfFloat(passed.adjustment(), -MAX_SECONDS, MAX_SECONDS, f),
+                visitHalfFloat(passed.height(), Float.MIN_VALUE, MAX_SECONDS, f)));
     }
 
-    private static double pass(double value, double min, double max, Fields f) {
+    private static double visitHalfFloat(double value, double min, double max, Fields f) {
         double passed = Float.float16ToFloat(f.i16(Float.floatToFloat16((float) value)));
         f.check(passed >= min && passed <= max); // false for NaN
         return passed;
     }
 
     /**
-     * Reads one message.
+     * Decodes one message.
      *
-     * @throws MalformedPacketException if these bytes are no message, or a number is not finite or outside the range of
-     *     real networks
+     * @throws MalformedPacketException if the bytes are not a valid message, or a number is not finite or is
+     *     implausibly large
      */
     public static CoordinateMessage decode(ByteBuffer from) {
         return new CoordinateMessage(null).visitFields(Fields.reader(from));

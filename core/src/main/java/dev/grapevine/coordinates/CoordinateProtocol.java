@@ -13,43 +13,40 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains network coordinates from the round trips of normal probes. Some probes ask for the member's coordinate,
- * which comes back with the answer, so no packet is sent for it. The first {@value #FIRST} probes of a node ask, then
- * one in eight seconds until it has asked {@value #NEWCOMER} times, and then one a minute. If the application asks for a
- * round trip, the node first asks the two members for their present coordinates.
+ * Maintains network coordinates from the RTTs of ordinary probes. Some probes piggyback a request for the member's
+ * coordinate, which comes back with the ack, so no extra packets are sent. A node's first {@value #INITIAL_REQUESTS}
+ * probes carry a request, then one every eight seconds up to {@value #WARMUP_REQUESTS} requests, then one a minute. For
+ * an RTT estimate, the node first fetches both members' current coordinates.
  */
 @SuppressWarnings("exports") // for this project's own modules
 public final class CoordinateProtocol implements Protocol<CoordinateMessage, CoordinateCommand> {
-    private static final int FIRST = 5;
-    private static final int NEWCOMER = 16;
-    private static final long NEWCOMER_NANOS = 8_000_000_000L;
-    private static final long SETTLED_NANOS = 60_000_000_000L;
-    private static final long ANSWER_NANOS = 3_000_000_000L;
-    private static final int MAX_WAITING = 1_000;
-    private static final int SPARE_PLACES = 64;
+    private static final int INITIAL_REQUESTS = 5;
+    private static final int WARMUP_REQUESTS = 16;
+    private static final long WARMUP_INTERVAL_NANOS = 8_000_000_000L;
+    private static final long STEADY_INTERVAL_NANOS = 60_000_000_000L;
+    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+    private static final int MAX_PENDING = 1_000;
+    private static final int SPARE_PEERS = 64;
 
-    /**
-     * A member's coordinate and its last round trips. They share one object, so that each probe touches memory in one
-     * place only.
-     */
-    private static final class Place extends LatencyFilter {
+    /** A member's coordinate and its recent RTTs, in one object for cache locality. */
+    private static final class Peer extends LatencyFilter {
         @Nullable
-        Coordinate at;
+        Coordinate coordinate;
 
         long atNanos; // when it arrived
     }
 
-    private record Waiting(long command, Member one, Member other, long sinceNanos) {
-        boolean isOver(ProtocolContext moment) {
-            return moment.nowNanos() >= sinceNanos + ANSWER_NANOS;
+    private record PendingEstimate(long command, Member source, Member target, long sinceNanos) {
+        boolean hasTimedOut(ProtocolContext context) {
+            return context.nowNanos() >= sinceNanos + TIMEOUT_NANOS;
         }
     }
 
     private final Vivaldi vivaldi;
-    private final Map<Address, Place> places = new HashMap<>(); // of members that were asked; never iterated
-    private final List<Waiting> waiting = new ArrayList<>(); // oldest first
-    private long askedNanos;
-    private int asked;
+    private final Map<Address, Peer> peers = new HashMap<>(); // of members that were asked; never iterated
+    private final List<PendingEstimate> pending = new ArrayList<>(); // oldest first
+    private long requestedNanos;
+    private int requests;
 
     public CoordinateProtocol(RandomGenerator random) {
         vivaldi = new Vivaldi(random);
@@ -60,97 +57,100 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
      * coordinate is unknown.
      */
     public long detourNanos(Member relay, Member target) {
-        Coordinate middle = at(relay);
-        Coordinate end = at(target);
+        Coordinate middle = coordinateOf(relay);
+        Coordinate end = coordinateOf(target);
         return middle == null || end == null
                 ? -1
                 : vivaldi.coordinate().distanceNanos(middle) + middle.distanceNanos(end);
     }
 
-    private @Nullable Coordinate at(Member member) {
-        Place known = places.get(member.address());
-        return known == null ? null : known.at;
+    private @Nullable Coordinate coordinateOf(Member member) {
+        Peer known = peers.get(member.address());
+        return known == null ? null : known.coordinate;
     }
 
     @Override
     public void handle(
             Input<CoordinateMessage, CoordinateCommand> input,
-            ProtocolContext moment,
+            ProtocolContext context,
             List<Effect<CoordinateMessage>> effects) {
         switch (input) {
             case Input.BeforeProbe(Address peer) -> {
-                long wait = asked < FIRST ? 0 : asked < NEWCOMER ? NEWCOMER_NANOS : SETTLED_NANOS;
-                if (moment.nowNanos() - askedNanos >= wait) ask(peer, moment, effects);
+                long interval = requests < INITIAL_REQUESTS ? 0 : requests < WARMUP_REQUESTS ? WARMUP_INTERVAL_NANOS : STEADY_INTERVAL_NANOS;
+                if (context.nowNanos() - requestedNanos >= interval) request(peer, context, effects);
             }
-            case Input.Received(Address from, CoordinateMessage(Coordinate place)) -> {
-                Place known = places.get(from); // null if this node did not ask
-                if (place == null) effects.add(new Effect.Send<>(from, new CoordinateMessage(vivaldi.coordinate())));
+            case Input.Received(Address from, CoordinateMessage(Coordinate coordinate)) -> {
+                Peer known = peers.get(from); // null if this node did not request it
+                if (coordinate == null) effects.add(new Effect.Send<>(from, new CoordinateMessage(vivaldi.coordinate())));
                 else if (known != null) {
-                    known.at = place;
-                    known.atNanos = moment.nowNanos();
+                    known.coordinate = coordinate;
+                    known.atNanos = context.nowNanos();
                 }
             }
             case Input.RttMeasured(Member member, long nanos) -> {
-                Place known = places.get(member.address());
-                if (known != null && known.at != null) vivaldi.update(known, known.at, nanos);
+                Peer known = peers.get(member.address());
+                if (known != null && known.coordinate != null) vivaldi.update(known, known.coordinate, nanos);
             }
             case Input.MembershipChanged(MemberChanged change)
-            when !change.member().isLive() -> places.remove(change.member().address());
-            case Input.CommandReceived(long id, CoordinateCommand.RoundTrip(String one, String other)) -> {
-                if (waiting.size() >= MAX_WAITING)
-                    throw new IllegalArgumentException(MAX_WAITING + " questions are waiting");
-                Member here = locate(one, moment, effects);
-                waiting.add(new Waiting(id, here, locate(other, moment, effects), moment.nowNanos()));
+            when !change.member().isLive() -> peers.remove(change.member().address());
+            case Input.CommandReceived(long id, CoordinateCommand.RoundTrip(String source, String target)) -> {
+                if (pending.size() >= MAX_PENDING)
+                    throw new IllegalArgumentException("too many pending RTT estimates: the limit is " + MAX_PENDING);
+                Member first = locate(source, context, effects);
+                pending.add(new PendingEstimate(id, first, locate(target, context, effects), context.nowNanos()));
             }
             default -> {}
         }
-        if (!waiting.isEmpty()) settle(moment, effects);
+        if (!pending.isEmpty()) completePending(context, effects);
     }
 
-    private void ask(Address peer, ProtocolContext moment, List<Effect<CoordinateMessage>> effects) {
-        if (places.size() > 2 * moment.liveMembers() + SPARE_PLACES) places.clear(); // members have moved
-        places.computeIfAbsent(peer, address -> new Place());
-        askedNanos = moment.nowNanos();
-        asked++;
+    private void request(Address peer, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
+        if (peers.size() > 2 * context.liveMembers() + SPARE_PEERS) peers.clear(); // members have moved
+        peers.computeIfAbsent(peer, address -> new Peer());
+        requestedNanos = context.nowNanos();
+        requests++;
         effects.add(new Effect.Send<>(peer, new CoordinateMessage(null)));
     }
 
-    private Member locate(String name, ProtocolContext moment, List<Effect<CoordinateMessage>> effects) {
-        Member member = moment.member(name);
-        if (member == null || !member.isLive()) throw new IllegalArgumentException("no live member is called " + name);
-        if (!isSelf(member, moment)) ask(member.address(), moment, effects);
+    private Member locate(String name, ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
+        Member member = context.member(name);
+        if (member == null || !member.isLive()) throw new IllegalArgumentException("unknown or failed member: " + name);
+        if (!isSelf(member, context)) request(member.address(), context, effects);
         return member;
     }
 
-    private static boolean isSelf(Member member, ProtocolContext moment) {
-        return member.name().equals(moment.self().name());
+    private static boolean isSelf(Member member, ProtocolContext context) {
+        return member.name().equals(context.self().name());
     }
 
-    /** The member's coordinate, no older than the question if it arrives in time; null if there is none. */
-    private @Nullable Coordinate place(Member member, Waiting question, ProtocolContext moment) {
-        if (isSelf(member, moment)) return vivaldi.coordinate();
-        Place known = places.get(member.address());
-        return known != null && (known.atNanos >= question.sinceNanos || question.isOver(moment)) ? known.at : null;
+    /**
+     * Returns the member's coordinate: a fresh one if it arrives in time, otherwise the cached one; null if there is
+     * none.
+     */
+    private @Nullable Coordinate coordinateFor(Member member, PendingEstimate estimate, ProtocolContext context) {
+        if (isSelf(member, context)) return vivaldi.coordinate();
+        Peer known = peers.get(member.address());
+        return known != null && (known.atNanos >= estimate.sinceNanos || estimate.hasTimedOut(context)) ? known.coordinate : null;
     }
 
-    private void settle(ProtocolContext moment, List<Effect<CoordinateMessage>> effects) {
-        waiting.removeIf(question -> {
-            Coordinate here = place(question.one, question, moment);
-            Coordinate there = place(question.other, question, moment);
-            if (here != null && there != null) {
-                boolean same = question.one.name().equals(question.other.name());
-                effects.add(new Effect.Complete<>(question.command, same ? 0L : here.distanceNanos(there)));
+    private void completePending(ProtocolContext context, List<Effect<CoordinateMessage>> effects) {
+        pending.removeIf(estimate -> {
+            Coordinate first = coordinateFor(estimate.source, estimate, context);
+            Coordinate second = coordinateFor(estimate.target, estimate, context);
+            if (first != null && second != null) {
+                boolean same = estimate.source.name().equals(estimate.target.name());
+                effects.add(new Effect.Complete<>(estimate.command, same ? 0L : first.distanceNanos(second)));
                 return true;
             }
-            if (!question.isOver(moment)) return false;
-            String silent = (here == null ? question.one : question.other).name();
-            effects.add(new Effect.Reject<>(question.command, silent + " does not say where it is"));
+            if (!estimate.hasTimedOut(context)) return false;
+            String silent = (first == null ? estimate.source : estimate.target).name();
+            effects.add(new Effect.Reject<>(estimate.command, "no coordinate received from " + silent));
             return true;
         });
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return waiting.isEmpty() ? Long.MAX_VALUE : waiting.getFirst().sinceNanos + ANSWER_NANOS;
+        return pending.isEmpty() ? Long.MAX_VALUE : pending.getFirst().sinceNanos + TIMEOUT_NANOS;
     }
 }

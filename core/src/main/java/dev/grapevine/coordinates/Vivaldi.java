@@ -27,7 +27,7 @@ public final class Vivaldi {
     private int adjustmentIndex;
     private long resets;
 
-    /** @param random picks a direction if two nodes have the same coordinate */
+    /** Creates the estimator; {@code random} picks a direction when two nodes have the same coordinate. */
     public Vivaldi(RandomGenerator random) {
         this.random = random;
     }
@@ -42,7 +42,7 @@ public final class Vivaldi {
         return resets;
     }
 
-    /** Forgets the round trips to {@code node}. */
+    /** Discards the RTT samples for {@code node}. */
     public void remove(String node) {
         latencies.remove(node);
     }
@@ -59,7 +59,7 @@ public final class Vivaldi {
         return update(latencies.computeIfAbsent(node, key -> new LatencyFilter()), other, rttNanos);
     }
 
-    /** The same, for callers that store the last round trips to the other node themselves. */
+    /** Updates the coordinate, for callers that keep the other node's latency filter themselves. */
     boolean update(LatencyFilter filter, Coordinate other, long rttNanos) {
         if (!acceptable(other, rttNanos)) return false;
         double rtt = filter.add(seconds(rttNanos));
@@ -85,19 +85,19 @@ public final class Vivaldi {
     }
 
     private void move(Coordinate other, double rtt) {
-        double atLeast = Math.max(rtt, ZERO);
+        double clampedRtt = Math.max(rtt, ZERO);
         double distance = seconds(coordinate.distanceNanos(other));
-        double wrong = Math.abs(distance - atLeast) / atLeast;
+        double relativeError = Math.abs(distance - clampedRtt) / clampedRtt;
         double weight = coordinate.error() / Math.max(coordinate.error() + other.error(), ZERO);
-        double error = Math.min(ERROR_MAX, CE * weight * wrong + coordinate.error() * (1 - CE * weight));
-        force(CC * weight * (atLeast - distance), other, error);
+        double error = Math.min(ERROR_MAX, CE * weight * relativeError + coordinate.error() * (1 - CE * weight));
+        force(CC * weight * (clampedRtt - distance), other, error);
     }
 
     private void adjust(Coordinate other, double rtt) {
         adjustments[adjustmentIndex] = rtt - coordinate.rawDistance(other);
         adjustmentIndex = (adjustmentIndex + 1) % WINDOW;
         double sum = 0;
-        for (double one : adjustments) sum += one;
+        for (double sample : adjustments) sum += sample;
         coordinate = new Coordinate(coordinate.vec(), coordinate.error(), sum / (2.0 * WINDOW), coordinate.height());
     }
 

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An IP address and a port, without a socket. A node receives datagrams and streams at the same address.
+ * An IP address and port. A node receives UDP and TCP on the same address.
  *
  * @param high the first eight bytes of an IPv6 address, {@code 0} for IPv4
  * @param low the last eight bytes of an IPv6 address; for IPv4 the four bytes, unsigned
@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Address(long high, long low, int port, boolean v6) implements Comparable<Address> {
     public Address {
-        if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("port " + port + " is not in 0..65535");
-        if (!v6 && (high != 0 || low >>> 32 != 0)) throw new IllegalArgumentException("an IPv4 address has four bytes");
+        if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("port must be in 0..65535: " + port);
+        if (!v6 && (high != 0 || low >>> 32 != 0)) throw new IllegalArgumentException("an IPv4 address must fit in four bytes");
     }
 
-    // Written by hand: addresses are compared for every packet, and a record's own methods are slow until compiled.
+    // Hot path: addresses are compared for every packet, and the generated method is slow until JIT-compiled.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Address address
@@ -32,7 +32,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
         return new Address(0, bytes & 0xFFFF_FFFFL, port, false);
     }
 
-    /** 127.0.0.1 with the given port. */
+    /** Returns 127.0.0.1 with the given port. */
     public static Address loopback(int port) {
         return ipv4(0x7F00_0001, port);
     }
@@ -45,7 +45,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
     public static Address of(byte[] ip, int port) {
         ByteBuffer bytes = ByteBuffer.wrap(ip);
         if (ip.length == 4) return ipv4(bytes.getInt(), port);
-        if (ip.length != 16) throw new IllegalArgumentException(ip.length + " bytes are no IP address");
+        if (ip.length != 16) throw new IllegalArgumentException("ip must be 4 or 16 bytes: " + ip.length + " bytes");
         long high = bytes.getLong();
         long low = bytes.getLong();
         if (high == 0 && low >>> 32 == 0xFFFF) return ipv4((int) low, port);
@@ -62,23 +62,23 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
         return AddressFormat.parse(text, defaultPort);
     }
 
-    /** Four or sixteen bytes in network order. */
+    /** Returns the IP address as four or sixteen bytes in network order. */
     public byte[] ip() {
         ByteBuffer ip = ByteBuffer.allocate(v6 ? 16 : 4);
         return (v6 ? ip.putLong(high).putLong(low) : ip.putInt((int) low)).array();
     }
 
-    /** The same host with another port. */
+    /** Returns the same host with a different port. */
     public Address withPort(int port) {
         return new Address(high, low, port, v6);
     }
 
-    /** 127.0.0.0/8 or ::1. */
+    /** Returns whether this is in 127.0.0.0/8 or is ::1. */
     public boolean isLoopback() {
         return v6 ? high == 0 && low == 1 : low >>> 24 == 127;
     }
 
-    /** 0.0.0.0 or ::. */
+    /** Returns whether this is 0.0.0.0 or ::. */
     public boolean isWildcard() {
         return high == 0 && low == 0;
     }
@@ -88,7 +88,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
         return AddressFormat.host(this);
     }
 
-    /** {@code 127.0.0.1:7946} or {@code [::1]:7946}. */
+    /** Returns {@code 127.0.0.1:7946} or {@code [::1]:7946}. */
     @Override
     public String toString() {
         return v6 ? "[" + host() + "]:" + port : host() + ":" + port;
@@ -102,7 +102,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
         return order == 0 ? Integer.compare(port, other.port) : order;
     }
 
-    // The generated hash of a record clusters for small numbers. This one is also the same in every JVM.
+    // Mixes the fields, because a record's generated hash clusters for small numbers. Stable across JVMs.
     @Override
     public int hashCode() {
         long mixed = (low * 31 + high) * 0x9E37_79B9_7F4A_7C15L + port * 0xC2B2_AE3D_27D4_EB4FL;

@@ -3,13 +3,13 @@ package dev.grapevine.core;
 import java.util.List;
 
 /**
- * Statistics over all nodes' values, as estimated by one node. At the end of an epoch of 30 cycles without a crash, the
- * error is below one millionth.
+ * Cluster-wide statistics as estimated by one node. After an epoch of 30 cycles without a crash, the error is below one
+ * millionth.
  *
  * @param epoch the epoch of this result; 0 if there was none
- * @param cycles how long the nodes averaged, in this node's cycles
- * @param nodes number of nodes that took part
- * @param count number of nodes with a value
+ * @param cycles averaging cycles that this node ran
+ * @param nodes number of participating nodes
+ * @param count number of nodes that contributed a value
  * @param sum of the values
  * @param mean of the values; NaN if there are none, like min and max
  * @param min of the values
@@ -32,13 +32,13 @@ public record AggregateResult(
      * @param buckets by ascending value
      */
     public record Distribution(List<Bucket> buckets) {
-        // Shares are estimates, but the median of ten values must be the fifth on every node.
+        // Tolerance for estimated weights, so that every node picks the fifth of ten values as the median.
         private static final double ROUNDING = 1e-4;
 
         /**
          * The values within 2 % of {@code value}.
          *
-         * @param weight of all nodes with such a value, up to a common factor
+         * @param weight proportional to the number of nodes with such a value
          */
         public record Bucket(double value, double weight) {}
 
@@ -47,13 +47,13 @@ public record AggregateResult(
         }
 
         /**
-         * The value below which that share of all values lies, within 2 %.
+         * Returns the q-quantile, with a relative error of at most 2 %.
          *
          * @param q {@code 0..1}: 0.5 for the median
          * @return NaN if there are no values
          */
         public double quantile(double q) {
-            if (!(q >= 0 && q <= 1)) throw new IllegalArgumentException("a share is in 0..1, not " + q);
+            if (!(q >= 0 && q <= 1)) throw new IllegalArgumentException("quantile must be in 0..1: " + q);
             double total = 0;
             for (Bucket bucket : buckets) total += bucket.weight();
             double below = 0;

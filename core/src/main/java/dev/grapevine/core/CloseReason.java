@@ -10,9 +10,9 @@ public enum CloseReason {
     REFUSED,
     /** The network reports that there is no route to the peer. */
     UNREACHABLE,
-    /** Connecting took too long, or no bytes moved for longer than the driver allows. */
+    /** The connect timeout or the driver's idle timeout expired. */
     TIMED_OUT,
-    /** The connection broke. */
+    /** The connection was reset. */
     RESET,
     /** The driver reached its limit of streams or buffered bytes. */
     OVERLOADED

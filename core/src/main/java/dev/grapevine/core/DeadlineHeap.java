@@ -4,19 +4,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A priority queue of deadlines: a binary heap whose entries know their places. Drivers read the next deadline after
- * every input, which takes constant time. Moving or removing an entry takes logarithmic time. Entries with equal
- * deadlines are due in the order in which they were set.
+ * A priority queue of deadlines, implemented as an indexed binary heap. Reading the next deadline, which drivers do
+ * after every input, is O(1); moving or removing an alarm is O(log n). Alarms with equal deadlines fire in the order in
+ * which they were set.
  */
 public final class DeadlineHeap<T> {
-    /** One entry. Its deadline {@link Long#MAX_VALUE} means never and keeps it out of the heap. */
+    /** A handle to one deadline. {@link Long#MAX_VALUE} means never and keeps it out of the heap. */
     public static final class Alarm<T> {
         private final T owner;
         private long atNanos = Long.MAX_VALUE;
         private long order;
         private int index = -1;
 
-        /** Creates an entry that is not set. */
+        /** Creates an alarm that is not set. */
         public Alarm(T owner) {
             this.owner = owner;
         }
@@ -53,12 +53,12 @@ public final class DeadlineHeap<T> {
         return size;
     }
 
-    /** Sets or moves an entry. An entry that has this deadline already keeps its place. */
+    /** Sets or moves an alarm. If the deadline is unchanged, the alarm keeps its position. */
     public void set(Alarm<T> alarm, long atNanos) {
         if (alarm.atNanos != atNanos) reschedule(alarm, atNanos);
     }
 
-    /** Like {@link #set}, but moves the entry behind all others with the same deadline. */
+    /** Sets an alarm and orders it after all others with the same deadline. */
     void reschedule(Alarm<T> alarm, long atNanos) {
         if (atNanos == Long.MAX_VALUE) {
             remove(alarm);
@@ -89,7 +89,7 @@ public final class DeadlineHeap<T> {
         nextDeadlineNanos = size == 0 ? Long.MAX_VALUE : at(0).atNanos;
     }
 
-    /** Moves an entry up or down to its right place. */
+    /** Sifts an alarm up or down to restore the heap invariant. */
     private void sift(Alarm<T> alarm) {
         int index = alarm.index;
         while (index > 0) {
@@ -116,7 +116,7 @@ public final class DeadlineHeap<T> {
 
     private Alarm<T> at(int index) {
         Alarm<T> alarm = heap[index];
-        if (alarm == null) throw new IllegalStateException("place " + index + " of " + size + " is empty");
+        if (alarm == null) throw new IllegalStateException("heap slot " + index + " of " + size + " is empty");
         return alarm;
     }
 }

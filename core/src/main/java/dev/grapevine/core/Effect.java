@@ -7,17 +7,14 @@ import java.nio.ByteBuffer;
  * Machine#handle} has returned.
  */
 public sealed interface Effect {
-    /**
-     * Send {@code packet} as one datagram. The bytes lie between position and limit and are valid until {@link
-     * Effects#clear()}.
-     */
+    /** Send {@code packet} as one UDP datagram. The buffer is valid until {@link Effects#clear()}. */
     record SendDatagram(Address to, ByteBuffer packet) implements Effect {}
 
     /**
-     * Open a stream. {@link Input.StreamConnected} or {@link Input.StreamClosed} follows.
+     * Open a TCP stream. {@link Input.StreamConnected} or {@link Input.StreamClosed} follows.
      *
-     * @param stream a positive number that the machine has not used before
-     * @param timeoutNanos how long connecting may take, nanoseconds, {@code > 0}
+     * @param stream a positive id that the machine has not used before
+     * @param timeoutNanos connect timeout, {@code > 0}
      */
     record OpenStream(long stream, Address to, long timeoutNanos) implements Effect {}
 
@@ -27,7 +24,7 @@ public sealed interface Effect {
      */
     record WriteStream(long stream, ByteBuffer bytes) implements Effect {}
 
-    /** End our side of a stream after all written bytes have been sent. The peer may still write. */
+    /** Half-close a stream once all written bytes have been sent. The peer may still write. */
     record EndStream(long stream) implements Effect {}
 
     /** Close a stream after all written bytes have been sent. {@link Input.StreamClosed} with {@code LOCAL} follows. */
@@ -36,14 +33,12 @@ public sealed interface Effect {
     /** Publish an event to the application. */
     record Publish(Event event) implements Effect {}
 
-    /** Answer an {@link Input.CommandReceived}. The command documents the type of {@code result}. */
+    /** Complete an {@link Input.CommandReceived}. The command documents the type of {@code result}. */
     record Complete(long id, Object result) implements Effect {}
 
-    /**
-     * Refuse an {@link Input.CommandReceived}, or report its failure; {@code reason} is a sentence that explains what to do.
-     */
+    /** Fail an {@link Input.CommandReceived}; {@code reason} becomes the error message. */
     record Reject(long id, String reason) implements Effect {}
 
-    /** Look up a host name. {@link Input.Resolved} follows. */
+    /** Resolve a host name. {@link Input.Resolved} follows. */
     record Resolve(String host, int port) implements Effect {}
 }

@@ -3,7 +3,7 @@ package dev.grapevine.core;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** Reads and prints durations as Go does: {@code 300ms}, {@code -1.5h}, {@code 2h45m}. */
+/** Parses and formats durations in Go's syntax: {@code 300ms}, {@code -1.5h}, {@code 2h45m}. */
 public final class GoDuration {
     private static final String[] UNITS = {"ns", "us", "µs", "μs", "ms", "s", "m", "h"};
     private static final long[] NANOS = {
@@ -13,24 +13,24 @@ public final class GoDuration {
     private GoDuration() {}
 
     /**
-     * Nanoseconds.
+     * Parses a duration into nanoseconds.
      *
-     * @throws IllegalArgumentException with Go's error text
+     * @throws IllegalArgumentException with Go's error message
      */
     public static long parse(String text) {
-        String left = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
-        if (left.equals("0")) return 0;
-        if (left.isEmpty()) throw invalid(text);
+        String remaining = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
+        if (remaining.equals("0")) return 0;
+        if (remaining.isEmpty()) throw invalid(text);
         BigDecimal sum = BigDecimal.ZERO;
-        while (!left.isEmpty()) {
-            int digits = span(left, true);
-            String number = left.substring(0, digits);
-            left = left.substring(digits);
+        while (!remaining.isEmpty()) {
+            int digits = span(remaining, true);
+            String number = remaining.substring(0, digits);
+            remaining = remaining.substring(digits);
             int dots = number.length() - number.replace(".", "").length();
             if (dots > 1 || number.length() == dots || number.length() > 40) throw invalid(text);
-            String unit = left.substring(0, span(left, false));
+            String unit = remaining.substring(0, span(remaining, false));
             if (unit.isEmpty()) throw new IllegalArgumentException("time: missing unit in duration " + quoted(text));
-            left = left.substring(unit.length());
+            remaining = remaining.substring(unit.length());
             int index = java.util.List.of(UNITS).indexOf(unit);
             if (index < 0)
                 throw new IllegalArgumentException(
@@ -43,7 +43,7 @@ public final class GoDuration {
         return text.startsWith("-") ? -nanos : nanos;
     }
 
-    /** Go's shortest form, for example {@code 1m30s} or {@code 1.5s}. */
+    /** Formats a duration in Go's shortest form, for example {@code 1m30s} or {@code 1.5s}. */
     public static String format(long nanos) {
         if (nanos == 0) return "0s";
         String sign = nanos < 0 ? "-" : "";

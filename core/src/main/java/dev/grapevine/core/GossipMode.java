@@ -1,10 +1,10 @@
 package dev.grapevine.core;
 
-/** Which side sends news when two nodes exchange rumors. */
+/** The direction in which updates flow when two nodes gossip. */
 public enum GossipMode {
-    /** The calling node offers what it has. */
+    /** The initiator offers what it has. */
     PUSH,
-    /** The calling node asks for what it lacks. */
+    /** The initiator requests what it lacks. */
     PULL,
     /** Both. */
     PUSH_PULL

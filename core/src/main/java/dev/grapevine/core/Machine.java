@@ -10,10 +10,10 @@ package dev.grapevine.core;
  */
 public interface Machine {
     /**
-     * Handles one input and appends what the driver must do to {@code effects}. This method never blocks, and leaves
-     * the machine consistent. Bad bytes from a peer change nothing and throw nothing.
+     * Handles one input and appends the resulting effects. Never blocks, and leaves the machine consistent. Malformed
+     * input from a peer neither changes state nor throws.
      *
-     * @param nowNanos nanoseconds since this machine was started, {@code >= 0}, never smaller than in an earlier call
+     * @param nowNanos monotonic time since this machine was started, {@code >= 0}
      * @throws IllegalArgumentException if a command's arguments exceed their documented limits
      */
     void handle(Input input, long nowNanos, Effects effects);

@@ -3,14 +3,11 @@ package dev.grapevine.core;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable value that is not a record. It lists its components, so that a recording can keep different values
- * apart.
- */
+/** An immutable value that is not a record but can be written to a recording, as the list of its components. */
 public interface Recordable {
     /**
-     * All components that equality compares, in a fixed order: numbers, texts, bytes, records, lists of these, and
-     * other {@link Recordable} values.
+     * Returns all components that {@code equals} compares, in a fixed order: numbers, strings, byte arrays, records,
+     * lists of these, and other {@link Recordable} values.
      */
     List<? extends @Nullable Object> components();
 }

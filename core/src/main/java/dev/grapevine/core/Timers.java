@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timers of a machine. Each timer is a value and its own key: setting it again moves it, and cancelling removes it.
- * Timers are due in the order of their deadlines, and for equal deadlines in the order in which they were set.
+ * The timers of a machine. Each timer is a value and its own key: setting it again reschedules it. Timers fire in
+ * deadline order, and for equal deadlines in the order in which they were set.
  *
  * @param <T> a record with value equality
  */

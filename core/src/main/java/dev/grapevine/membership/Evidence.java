@@ -7,19 +7,19 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reason for a member's status.
+ * Why a member has its status.
  *
- * @param atMillis when this node adopted the status, by its wall clock, milliseconds since 1970
- * @param status the member's status from then on
- * @param incarnation of the member, as claimed
- * @param source the member that made the claim: the accuser of a suspect or failed member, else mostly the member
- *     itself
- * @param confirmers others that found the same independently, in order of arrival
- * @param observations probes behind the claim, oldest first; empty for the member's own news
- * @param localHealth the Lifeguard score of the node that judged: 0 is healthy, each step stretches its timeouts
- * @param receivedFrom the peer that sent the news, null if this node found it itself
- * @param hops members that passed the news on before it arrived; 0 if it came from its source
- * @param reason one sentence for people
+ * @param atMillis when this node adopted the status, in epoch milliseconds by its own wall clock
+ * @param status the member's new status
+ * @param incarnation the member's incarnation in the update
+ * @param source the member that originated the update: the reporter of a suspicion or failure, otherwise usually the
+ *     member itself
+ * @param confirmers members that confirmed it independently, in order of arrival
+ * @param observations the probes behind it, oldest first; empty for a member's own updates
+ * @param localHealth the reporter's Lifeguard score: 0 is healthy, and each step lengthens its timeouts
+ * @param receivedFrom the peer that sent the update; null if it originated on this node
+ * @param hops how often the update was forwarded; 0 if it came directly from its source
+ * @param reason a human-readable explanation
  */
 public record Evidence(
         long atMillis,
@@ -42,19 +42,19 @@ public record Evidence(
         return Instant.ofEpochMilli(atMillis);
     }
 
-    /** A sentence for people: the verdict, the probes behind it, who confirmed it, and how well the judge was. */
+    /** Returns a human-readable summary: status, probes, confirmers and the reporter's local health. */
     public String describe() {
         StringBuilder text =
                 new StringBuilder("at " + at() + " " + status.name().toLowerCase(Locale.ROOT) + ": " + reason);
         if ((status == Status.SUSPECT || status == Status.FAILED) && !source.isEmpty())
-            text.append("; accused by ").append(source);
+            text.append("; reported by ").append(source);
         for (Observation observation : observations) text.append("; ").append(observation);
         if (!confirmers.isEmpty()) text.append("; confirmed by ").append(String.join(", ", confirmers));
         if (localHealth > 0) text.append("; local health ").append(localHealth);
         return text.toString();
     }
 
-    /** The same evidence for another status. */
+    /** Returns a copy with a different status and incarnation. */
     public Evidence withStatus(Status status, long incarnation) {
         return new Evidence(
                 atMillis,
@@ -69,7 +69,7 @@ public record Evidence(
                 reason);
     }
 
-    /** The same evidence with the probes behind it; {@code localHealth} is of the node that made them. */
+    /** Returns a copy with the given probes; {@code localHealth} is that of the node that ran them. */
     public Evidence withProbes(List<String> confirmers, List<Observation> observations, int localHealth) {
         return new Evidence(
                 atMillis,

@@ -6,16 +6,16 @@ import dev.grapevine.wire.Wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member as a node knows it. {@code name} and {@code generation} identify the member; its address may change.
+ * A cluster member as seen by one node. {@code name} and {@code generation} identify it; its address may change.
  *
  * @param name stable across restarts, unique in the cluster, 1 to {@link #MAX_NAME_BYTES} bytes of UTF-8
- * @param generation grows with every start of the process, {@code 0..MAX_GENERATION}; the wall clock in milliseconds
- *     will do
- * @param incarnation grows with every change that the member itself makes, refutations included, {@code
+ * @param generation increases with every process start, {@code 0..MAX_GENERATION}; typically the wall clock in
+ *     milliseconds
+ * @param incarnation increases with every change that the member itself makes, including refutations, {@code
  *     0..MAX_INCARNATION}
- * @param address where it receives datagrams and streams
- * @param minProtocol oldest version of the native protocol it speaks, {@code 1..255}
- * @param maxProtocol newest version it speaks, {@code minProtocol..255}
+ * @param address its UDP and TCP address
+ * @param minProtocol oldest supported version of the native protocol, {@code 1..255}
+ * @param maxProtocol newest supported version, {@code minProtocol..255}
  */
 public record Member(
         String name,
@@ -33,7 +33,7 @@ public record Member(
     public static final long MAX_GENERATION = (1L << 48) - 1;
 
     /**
-     * Claims close to this limit count as malformed. A refutation needs a higher incarnation, so they could lock a
+     * Updates that jump close to this limit are ignored: a refutation needs a higher incarnation, so they could lock a
      * member out.
      */
     public static final long MAX_INCARNATION = (1L << 40) - 1;
@@ -43,19 +43,19 @@ public record Member(
 
     public Member {
         if (!Wire.isValidUnicode(name))
-            throw new IllegalArgumentException("a name is Unicode text: half of a surrogate pair stands alone in it");
+            throw new IllegalArgumentException("name must not contain an unpaired surrogate");
         int bytes = Wire.utf8Size(name);
         if (bytes == 0 || bytes > MAX_NAME_BYTES)
-            throw new IllegalArgumentException("a name has 1 to " + MAX_NAME_BYTES + " bytes of UTF-8, not " + bytes);
+            throw new IllegalArgumentException("name must be 1 to " + MAX_NAME_BYTES + " bytes of UTF-8: " + bytes);
         if (generation < 0 || generation > MAX_GENERATION)
-            throw new IllegalArgumentException("generation " + generation + " is not in 0.." + MAX_GENERATION);
+            throw new IllegalArgumentException("generation must be in 0.." + MAX_GENERATION + ": " + generation);
         if (incarnation < 0 || incarnation > MAX_INCARNATION)
-            throw new IllegalArgumentException("incarnation " + incarnation + " is not in 0.." + MAX_INCARNATION);
+            throw new IllegalArgumentException("incarnation must be in 0.." + MAX_INCARNATION + ": " + incarnation);
         if (minProtocol < 1 || maxProtocol < minProtocol || maxProtocol > 255)
-            throw new IllegalArgumentException("protocols " + minProtocol + ".." + maxProtocol + " are not in 1..255");
+            throw new IllegalArgumentException("minProtocol..maxProtocol must be a range in 1..255: " + minProtocol + ".." + maxProtocol);
     }
 
-    // Written by hand, with the fields that differ most often first: a storm of joins compares members by the million.
+    // Compares the most selective fields first, because a mass join compares millions of members.
     @Override
     public boolean equals(@Nullable Object other) {
         return this == other
@@ -75,47 +75,50 @@ public record Member(
         return versionHash();
     }
 
-    /** Whether the member is alive or suspect. Such members are probed, receive gossip, and count. */
+    /**
+     * Returns whether the member is alive or suspect. Only live members are probed regularly, receive gossip and count
+     * toward the cluster size.
+     */
     public boolean isLive() {
         return status == Status.ALIVE || status == Status.SUSPECT;
     }
 
-    /** The same member with another status and incarnation. */
+    /** Returns a copy with a different status and incarnation. */
     public Member withStatus(Status status, long incarnation) {
-        if (status == this.status && incarnation == this.incarnation) return this; // keep shared objects shared
+        if (status == this.status && incarnation == this.incarnation) return this; // preserves interning
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
-    /** The same member with other tags and another incarnation. */
+    /** Returns a copy with different tags and incarnation. */
     public Member withTags(Tags tags, long incarnation) {
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
-    /** The same member with another address and incarnation. */
+    /** Returns a copy with a different address and incarnation. */
     public Member withAddress(Address address, long incarnation) {
         return new Member(name, generation, incarnation, status, address, tags, minProtocol, maxProtocol);
     }
 
     /**
-     * This member alive, with a claim that beats every claim up to {@code incarnation}: the next incarnation, or the
-     * next generation if there is none. At the end of both ranges the result is this member's present claim.
+     * Returns this member as alive, superseding every update up to {@code incarnation}: with the next incarnation or,
+     * if those are exhausted, the next generation. Returns this member unchanged if both are exhausted.
      *
-     * @param incarnation to beat, {@code 0..MAX_INCARNATION}
+     * @param incarnation the incarnation to supersede, {@code 0..MAX_INCARNATION}
      */
     public Member supersede(long incarnation) {
         if (incarnation < MAX_INCARNATION) return withStatus(Status.ALIVE, incarnation + 1);
         return generation < MAX_GENERATION ? withGeneration(generation + 1) : this;
     }
 
-    /** This member alive, as a process with a new generation. */
+    /** Returns this member as alive in the given generation, with incarnation 0. */
     public Member withGeneration(long generation) {
         return new Member(name, generation, 0, Status.ALIVE, address, tags, minProtocol, maxProtocol);
     }
 
     /**
-     * Whether a claim is newer than this row. The higher generation wins, then the higher incarnation, then the later
-     * {@link Status}. This is a total order, so merging is commutative, associative and idempotent for any order of
-     * arrival. A claim with impossible numbers never wins.
+     * Returns whether an update supersedes this record. The higher generation wins, then the higher incarnation, then
+     * the later {@link Status}. This is a total order, so merging is commutative, associative and idempotent. An
+     * implausible update never wins.
      */
     public boolean isOlderThan(long generation, long incarnation, Status status) {
         if (!isPlausibleSuccessor(generation, incarnation)) return false;
@@ -125,15 +128,15 @@ public record Member(
     }
 
     /**
-     * Whether a later claim about this member can be true. Real numbers grow in small steps or follow a clock, so a
-     * forged claim cannot use up the range.
+     * Returns whether these numbers could follow the current ones. Real numbers grow in small steps or follow a clock,
+     * so this check keeps a forged update from exhausting the range.
      */
     public boolean isPlausibleSuccessor(long generation, long incarnation) {
         return generation <= Math.max(MAX_CLOCK, this.generation + MAX_STEP)
                 && (generation != this.generation || incarnation <= this.incarnation + MAX_STEP);
     }
 
-    /** A 64-bit hash that spreads names evenly, equal in every JVM. */
+    /** Returns a well-distributed 64-bit hash of a name, stable across JVMs. */
     public static long hash(String name) {
         long hash = 0xCBF2_9CE4_8422_2325L;
         for (int i = 0, n = name.length(); i < n; i++) hash = (hash ^ name.charAt(i)) * 0x0000_0100_0000_01B3L;
@@ -141,8 +144,8 @@ public record Member(
     }
 
     /**
-     * A 32-bit tag of the member's identity, never 0. A probe carries it, so that a new process at the address does not
-     * answer for a dead one.
+     * Returns a non-zero 32-bit hash of name and generation. Probes carry it, so that a new process at the same address
+     * does not ack for a dead one.
      */
     public int identityTag() {
         int tag = (int) Hash.mix(hash(name) ^ generation * 0x9E37_79B9_7F4A_7C15L);
@@ -150,14 +153,14 @@ public record Member(
     }
 
     /**
-     * A 32-bit hash of everything that members must agree on in the long run; never 0. Suspicion is temporary, so a
-     * suspect counts as alive.
+     * Returns a non-zero 32-bit hash of the fields that all nodes must eventually agree on. Suspicion is temporary, so
+     * a suspect hashes as alive.
      */
     public int versionHash() {
         return versionHash(hash(name));
     }
 
-    /** The same for a name whose hash is known. */
+    /** Returns {@link #versionHash()}, given the precomputed hash of the name. */
     public int versionHash(long nameHash) {
         int stableStatus = status == Status.SUSPECT ? 0 : status.ordinal();
         int hash = (int) Hash.mix(Hash.mix(nameHash ^ generation) + incarnation * 4 + stableStatus);

@@ -6,28 +6,25 @@ import org.jspecify.annotations.Nullable;
 
 /** A change in the cluster as this node sees it, with the evidence. */
 public sealed interface MembershipEvent extends Event {
-    /** The kind of a change of a member. */
+    /** The kind of member change. */
     enum Kind {
         /** A new member. */
         JOINED,
         /** A live member has new tags, a new address or another protocol range. */
         UPDATED,
-        /**
-         * A new process has replaced the member's old one before anybody missed it. Everything that the old process
-         * held is gone.
-         */
+        /** The member restarted before it was declared failed. The in-memory state of its old process is gone. */
         RESTARTED,
         /** A node could not reach the member. */
         SUSPECTED,
-        /** The member answered a suspicion and is alive. */
+        /** The member refuted a suspicion and is alive. */
         REFUTED,
-        /** The suspicion ran out. */
+        /** The suspicion timed out. */
         FAILED,
-        /** The member left on its own, or an operator removed it. */
+        /** The member left gracefully or was forced to leave. */
         LEFT,
         /** The member had failed or left and is back. */
         RETURNED,
-        /** This node has dropped the member from its table: it left long ago, or too many members had failed. */
+        /** This node removed the member from its table: its tombstone expired, or there are too many failed members. */
         REAPED
     }
 
@@ -36,55 +33,61 @@ public sealed interface MembershipEvent extends Event {
             implements MembershipEvent {}
 
     /**
-     * A member answers on one path but not on the other. It stays alive, but the network needs a look.
+     * A member repeatedly acks some probe types but not this one. It stays alive, but the network is misconfigured or
+     * faulty.
      *
-     * @param probeType the path without an answer
-     * @param restored true when that path works again
+     * @param probeType the probe type that gets no ack
+     * @param restored true when it works again
      */
     record PathBroken(Member member, ProbeType probeType, boolean restored, Evidence evidence)
             implements MembershipEvent {}
 
-    /** No other node answers, so this node may be cut off. {@code silentNanos} is the time since the last packet. */
+    /**
+     * No other node responds, so this node may be partitioned off. {@code silentNanos} is the time since the last
+     * packet.
+     */
     record Isolated(long silentNanos, int knownMembers, int unansweredProbes) implements MembershipEvent {}
 
-    /** Another node answers again after {@link Isolated}. */
+    /** A packet arrived again after {@link Isolated}. */
     record Rejoined(Address from, long silentNanos) implements MembershipEvent {}
 
-    /** So many members turned suspect at once that this node postpones all removals. */
+    /** So many members became suspect at once that this node defers all failure declarations. */
     record SelfPreservationStarted(int suspects, int viewSize, double fraction) implements MembershipEvent {}
 
-    /** The storm is over. Each postponed removal needs a fresh probe first. */
+    /**
+     * Self-preservation has ended. Each of the {@code deferred} suspects gets a final probe before it is declared
+     * failed.
+     */
     record SelfPreservationEnded(int deferred, long durationNanos) implements MembershipEvent {}
 
     /**
-     * Two processes have the same name.
+     * Two processes use the same name.
      *
-     * @param winner keeps the name, since it has been in the cluster for longer
-     * @param loser stays outside until the winner is gone
+     * @param winner keeps the name, because it has been in the cluster longer
+     * @param loser is excluded until the winner is gone
      * @param selfLost whether this node is the loser
-     * @param from the address of the sender of that news
+     * @param from the peer that reported the conflict
      */
     record NameConflict(Member winner, Member loser, boolean selfLost, Address from) implements MembershipEvent {
-        /** A sentence for people: what happened and what to do. */
+        /** Returns a human-readable description and the remedy. */
         public String message() {
-            return "the process at " + loser.address() + " stays outside the cluster: the node at " + winner.address()
-                    + " has the same name, " + winner.name() + ", and answers. Give each node a name of its own";
+            return "name conflict: the node at " + loser.address() + " cannot join because the live node at " + winner.address() + " is also named " + winner.name() + ". Give each node a unique name";
         }
     }
 
-    /** This node has a new generation or address. It must use the new one in everything that it shares with others. */
+    /** This node has a new generation or address. Protocols must use it in everything they send from now on. */
     record SelfChanged(Member self, Member before) implements MembershipEvent {}
 
     /**
-     * Others declared this node failed, and it stays out for now: it has failed and returned too often, and its own
-     * probes confirm the trouble.
+     * This node was declared failed and does not rejoin for now (flap damping): it has flapped too often, and its own
+     * probes confirm that it is degraded.
      *
-     * @param failures times it was declared failed in the last 300 probe periods
-     * @param refutations suspicions it had to refute in the last 30
-     * @param holdDownNanos how long it must be healthy before it returns
+     * @param failures times it was declared failed in the last 300 probe intervals
+     * @param refutations suspicions that it refuted in the last 30 probe intervals
+     * @param holdDownNanos how long it must be healthy before it rejoins
      */
     record Quarantined(int failures, int refutations, long holdDownNanos) implements MembershipEvent {}
 
-    /** This process did not run for a while, so it doubts its own verdicts. */
+    /** This process was paused, so it distrusts its own failure detector for a while. */
     record Paused(long pauseNanos, int localHealth) implements MembershipEvent {}
 }

@@ -3,28 +3,30 @@ package dev.grapevine.membership;
 import java.time.Duration;
 
 /**
- * Times and limits of membership. Start from a profile and change what must differ.
+ * Intervals, timeouts and limits of the membership protocol. Start from a profile; the defaults below are those of
+ * {@link Profile#LAN}.
  *
- * @param probeIntervalNanos one member is probed in each such period (SWIM's T'). lan 1 s: Serf's value
- * @param minProbeTimeoutNanos shortest wait for a direct answer before other paths are tried too. lan 50 ms
- * @param maxProbeTimeoutNanos longest wait, also while no round trip is known. lan 500 ms: half the period
+ * @param probeIntervalNanos one member is probed per interval (SWIM's T'). 1 s, as in Serf
+ * @param minProbeTimeoutNanos lower bound of the wait for a direct ack before indirect and TCP probes start. 50 ms
+ * @param maxProbeTimeoutNanos upper bound, also used until an RTT is known. 500 ms, half the interval
  * @param indirectProbes relays asked when a direct probe fails (k). 3: at 10 % loss one probe in 130 fails falsely
- * @param gossipIntervalNanos shortest time between two gossip rounds while there is news. lan 200 ms
- * @param gossipFanout peers that receive the news in a round (K). 3
- * @param suspicionTimeoutNanos shortest suspicion at N &le; 10, times log10(N) above. lan 400 ms: a refutation needs a few
- *     round trips
- * @param suspicionMaxMultiplier longest suspicion as a multiple of the shortest, while nobody confirms (Lifeguard's beta). 6
- * @param confirmations independent accusers beyond the first at which suspicion is shortest (Lifeguard's K). 3
- * @param maxLocalHealth top of the local health score; probing slows by up to one more than this. 8
- * @param selfPreservationThreshold share of the members that may turn suspect within {@code stormNanos} before removals stop, 0 to 1.
- *     0.3
- * @param selfPreservationWindowNanos window of the storm brake; it ends when no suspicion began for that long. lan 5 s
- * @param seedRetryNanos first wait before a silent seed is asked again; doubles up to 64 times that. lan 1 s
- * @param tombstoneTimeoutNanos how long a member that left stays known, so that stale news cannot bring it back. 10 min
- * @param reapFailedAfterNanos time after which a failed member is removed from the whole cluster. 3 days
- * @param phiThreshold phi at which a silent member becomes suspect (phi accrual); 0 if the time depends on the probe
- *     period alone
- * @param partialView whether this node knows a few neighbours instead of every member. All nodes of a cluster must agree
+ * @param gossipIntervalNanos minimum time between gossip rounds while updates are queued. 200 ms
+ * @param gossipFanout peers per gossip round (K). 3
+ * @param suspicionTimeoutNanos minimum suspicion timeout at N &le; 10, scaled by log10(N) above. 400 ms: a refutation
+ *     needs a few round trips
+ * @param suspicionMaxMultiplier timeout of an unconfirmed suspicion as a multiple of the minimum (Lifeguard's beta). 6
+ * @param confirmations independent confirmations that reduce the timeout to its minimum (Lifeguard's K). 3
+ * @param maxLocalHealth maximum local health score; probing slows by a factor of up to this plus one. 8
+ * @param selfPreservationThreshold fraction of the members that may become suspect within the window before failure
+ *     declarations are deferred, in (0, 1]. 0.3
+ * @param selfPreservationWindowNanos that window; self-preservation ends after a window without a new suspicion. 5 s
+ * @param seedRetryNanos initial backoff for an unresponsive seed; doubles up to 64 times this. 1 s
+ * @param tombstoneTimeoutNanos how long a member that left stays in the table, so that stale updates cannot resurrect
+ *     it. 10 min
+ * @param reapFailedAfterNanos time after which a failed member is removed cluster-wide. 3 days
+ * @param phiThreshold phi at which a silent member becomes suspect (phi accrual); 0 for timeouts derived from the probe
+ *     interval
+ * @param partialView whether this node tracks a few neighbors instead of every member. Must be the same on all nodes
  */
 public record MembershipSettings(
         long probeIntervalNanos,
@@ -44,7 +46,7 @@ public record MembershipSettings(
         long reapFailedAfterNanos,
         double phiThreshold,
         boolean partialView) {
-    private static final int RETRANSMIT_MULTIPLIER = 4; // theory §1.8
+    private static final int RETRANSMIT_MULTIPLIER = 4; // memberlist's RetransmitMult
     private static final int BURST_THRESHOLD = 64;
     private static final double MAX_PHI = 100;
     private static final long MS = 1_000_000L;
@@ -67,7 +69,7 @@ public record MembershipSettings(
         checkPositive("probeIntervalNanos", probeIntervalNanos);
         checkPositive("minProbeTimeoutNanos", minProbeTimeoutNanos);
         if (maxProbeTimeoutNanos < minProbeTimeoutNanos)
-            throw new IllegalArgumentException("maxProbeTimeoutNanos is below minProbeTimeoutNanos");
+            throw new IllegalArgumentException("maxProbeTimeoutNanos must be at least minProbeTimeoutNanos: " + maxProbeTimeoutNanos);
         checkRange("indirectProbes", indirectProbes, 0, 16);
         checkPositive("gossipIntervalNanos", gossipIntervalNanos);
         checkRange("gossipFanout", gossipFanout, 1, 32);
@@ -83,7 +85,7 @@ public record MembershipSettings(
         checkPositive("tombstoneTimeoutNanos", tombstoneTimeoutNanos);
         checkPositive("reapFailedAfterNanos", reapFailedAfterNanos);
         if (!(phiThreshold >= 0 && phiThreshold <= MAX_PHI))
-            throw new IllegalArgumentException("phiThreshold " + phiThreshold + " is not in 0.." + MAX_PHI);
+            throw new IllegalArgumentException("phiThreshold must be in 0.." + MAX_PHI + ": " + phiThreshold);
     }
 
     /** The settings for a kind of network. */
@@ -109,27 +111,27 @@ public record MembershipSettings(
                 /* partialView= */ false);
     }
 
-    /** The same settings with another time until failed members are forgotten. */
+    /** Returns a copy with a different {@link #reapFailedAfterNanos}. */
     public MembershipSettings reapFailedAfter(Duration time) {
         return with(probeIntervalNanos, suspicionTimeoutNanos, time.toNanos(), phiThreshold, partialView);
     }
 
-    /** The same settings with another time between two probes. */
+    /** Returns a copy with a different {@link #probeIntervalNanos}. */
     public MembershipSettings probeInterval(Duration interval) {
         return with(interval.toNanos(), suspicionTimeoutNanos, reapFailedAfterNanos, phiThreshold, partialView);
     }
 
-    /** The same settings with another {@link #suspicionTimeoutNanos}. */
+    /** Returns a copy with a different {@link #suspicionTimeoutNanos}. */
     public MembershipSettings suspicionTimeout(Duration time) {
         return with(probeIntervalNanos, time.toNanos(), reapFailedAfterNanos, phiThreshold, partialView);
     }
 
-    /** The same settings with phi accrual. */
+    /** Returns a copy that uses phi accrual with this threshold. */
     public MembershipSettings phiAccrual(double threshold) {
         return with(probeIntervalNanos, suspicionTimeoutNanos, reapFailedAfterNanos, threshold, partialView);
     }
 
-    /** The same settings for a node that knows a few neighbours instead of every member. */
+    /** Returns a copy for a node that tracks a few neighbors instead of every member. */
     public MembershipSettings withPartialView() {
         return with(probeIntervalNanos, suspicionTimeoutNanos, reapFailedAfterNanos, phiThreshold, true);
     }
@@ -160,19 +162,19 @@ public record MembershipSettings(
                 partialView);
     }
 
-    /** Shortest suspicion in a cluster of {@code members}, nanoseconds. */
+    /** Returns the minimum suspicion timeout in a cluster of {@code members}. */
     public long minSuspicionNanos(int members) {
         return (long) (suspicionTimeoutNanos * Math.max(1, Math.log10(Math.max(1, members))));
     }
 
-    /** How often each update is sent in a cluster of {@code members}: memberlist's rule, theory §1.8. */
+    /** Returns the retransmit limit of an update in a cluster of {@code members} (memberlist's formula). */
     public int transmissions(int members) {
         return RETRANSMIT_MULTIPLIER * Math.max(1, (int) Math.ceil(Math.log10(members + 1.0)));
     }
 
     /**
-     * The same while {@code queued} updates wait. In a burst (a healed partition, a mass restart) each update is sent
-     * less often, down to four times, since table comparisons repair the rest.
+     * Returns the retransmit limit while {@code queued} updates are pending. In a burst (a healed partition, a mass
+     * restart) the limit drops, down to four, and anti-entropy repairs the rest.
      */
     public int transmissions(int members, int queued) {
         int full = transmissions(members);
@@ -182,11 +184,11 @@ public record MembershipSettings(
     }
 
     private static void checkPositive(String name, long value) {
-        if (value <= 0) throw new IllegalArgumentException(name + " must be positive, not " + value);
+        if (value <= 0) throw new IllegalArgumentException(name + " must be positive: " + value);
     }
 
     private static void checkRange(String name, long value, long min, long max) {
         if (value < min || value > max)
-            throw new IllegalArgumentException(name + " " + value + " is not in " + min + ".." + max);
+            throw new IllegalArgumentException(name + " must be in " + min + ".." + max + ": " + value);
     }
 }

@@ -2,18 +2,18 @@ package dev.grapevine.membership;
 
 /** The result of a probe. */
 public enum ProbeResult {
-    /** The member answered. */
+    /** The member acked. */
     ACK,
-    /** No answer arrived in time. */
+    /** No ack arrived in time. */
     TIMEOUT,
-    /** A relay reports that the member has not answered it either. The relay works, and so does our path to it. */
+    /** A relay got no ack either. The relay itself is reachable. */
     NACK,
     /** The host is up, but nothing listens on that port. */
     REFUSED,
     /** The network reports that there is no route. */
     UNREACHABLE,
-    /** The connection broke before the answer. */
+    /** The connection was reset before the ack. */
     RESET,
-    /** The host accepted the connection, but the process did not answer in time. So it is busy or stopped, not gone. */
+    /** The host accepted the connection, but the process did not ack in time. It is overloaded or stopped, not gone. */
     BUSY
 }

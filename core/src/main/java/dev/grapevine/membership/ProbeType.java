@@ -1,11 +1,11 @@
 package dev.grapevine.membership;
 
-/** The path of a probe. */
+/** How a probe reaches its target. */
 public enum ProbeType {
-    /** A datagram straight to the member. */
+    /** A direct UDP ping. */
     UDP,
-    /** A datagram relayed by another member (SWIM's indirect probe). */
+    /** A UDP ping relayed by another member (SWIM's ping-req). */
     INDIRECT,
-    /** A stream straight to the member. */
+    /** A direct ping over TCP. */
     TCP
 }

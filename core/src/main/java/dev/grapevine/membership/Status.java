@@ -1,16 +1,15 @@
 package dev.grapevine.membership;
 
 /**
- * The status of a member as a node sees it. The order is SWIM's: of two claims with equal incarnation the later
- * constant wins.
+ * A member's status as seen by one node. The order is SWIM's precedence: at equal incarnation, the later constant wins.
  */
 public enum Status {
-    /** The member answers, or nobody has suspected it. */
+    /** The member is not suspected. */
     ALIVE,
-    /** A node could not reach the member. It may still refute, and counts as alive until the suspicion runs out. */
+    /** A node could not reach the member. It can still refute, and counts as live until the suspicion times out. */
     SUSPECT,
-    /** The suspicion ran out. Nodes keep the member in their tables, probe it at a falling rate, and let it return. */
+    /** The suspicion timed out. The member stays in the table, is probed with backoff, and may return. */
     FAILED,
-    /** The member left on its own, or an operator removed it. */
+    /** The member left gracefully or was forced to leave. */
     LEFT
 }

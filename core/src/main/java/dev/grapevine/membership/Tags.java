@@ -8,11 +8,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A member's attributes: short texts that every node knows of every member. They spread with the member's own updates
- * and share its incarnation as their version. Immutable.
+ * A member's key-value metadata, known to every node. Tags are gossiped with the member's own updates and versioned by
+ * its incarnation. Immutable.
  */
 public final class Tags {
-    /** Most bytes of all keys and values as encoded. */
+    /** Maximum encoded size of all keys and values. */
     public static final int MAX_BYTES = 512;
 
     /** No tags. */
@@ -28,18 +28,22 @@ public final class Tags {
         sizeBytes = sizer.sizeBytes();
     }
 
-    /** @throws IllegalArgumentException if the encoded tags exceed {@link #MAX_BYTES}, or a key is empty */
+    /**
+     * Creates tags from a map.
+     *
+     * @throws IllegalArgumentException if the encoded tags exceed {@link #MAX_BYTES}, or a key is empty
+     */
     public static Tags of(Map<String, String> tags) {
         if (tags.isEmpty()) return NONE;
         Tags result = new Tags(tags);
         for (Map.Entry<String, String> tag : result.byKey.entrySet())
             if (!Wire.isValidUnicode(tag.getKey()) || !Wire.isValidUnicode(tag.getValue()))
                 throw new IllegalArgumentException(
-                        "a tag is Unicode text: half of a surrogate pair stands alone in one");
-        if (result.byKey.containsKey("")) throw new IllegalArgumentException("a tag needs a key");
+                        "tags must not contain an unpaired surrogate");
+        if (result.byKey.containsKey("")) throw new IllegalArgumentException("tag key must not be empty");
         if (result.sizeBytes > MAX_BYTES)
             throw new IllegalArgumentException(
-                    "tags take " + result.sizeBytes + " bytes, the limit is " + MAX_BYTES + ": shorten or remove some");
+                    "tags take " + result.sizeBytes + " bytes, the limit is " + MAX_BYTES);
         return result;
     }
 
@@ -48,12 +52,12 @@ public final class Tags {
         return Collections.unmodifiableSortedMap(byKey);
     }
 
-    /** Bytes of all tags on the wire, at most {@link #MAX_BYTES}. */
+    /** Returns the encoded size, at most {@link #MAX_BYTES}. */
     public int sizeBytes() {
         return sizeBytes;
     }
 
-    /** Passes the tags as texts by key. */
+    /** Visits the tags as a string map. */
     @SuppressWarnings("exports") // for this project's own modules
     public Tags visitFields(Fields f) {
         Map<String, String> visited = f.stringMap(byKey, MAX_BYTES / 3, MAX_BYTES);

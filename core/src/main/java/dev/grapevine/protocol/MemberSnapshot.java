@@ -6,9 +6,8 @@ import dev.grapevine.membership.Status;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The members at one moment. A node builds it once for all its protocols. */
+/** An immutable snapshot of the member list, shared by all protocols of a node. */
 public final class MemberSnapshot {
-    /** A roster without members. */
     public static final MemberSnapshot EMPTY = new MemberSnapshot(List.of(), List.of());
 
     private final List<Member> members;
@@ -24,12 +23,12 @@ public final class MemberSnapshot {
         return members;
     }
 
-    /** Addresses of the live members without this node. */
+    /** Returns the addresses of all live members except this node. */
     public List<Address> livePeers() {
         return livePeers;
     }
 
-    /** Builds a roster from all members; {@code self} is this node's name. */
+    /** Builds a snapshot; {@code self} is this node's name. */
     public static MemberSnapshot of(Iterable<Member> all, String self) {
         List<Member> members = new ArrayList<>();
         List<Address> livePeers = new ArrayList<>();

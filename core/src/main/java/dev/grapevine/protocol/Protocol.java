@@ -8,50 +8,46 @@ import dev.grapevine.wire.Encodable;
 import java.util.List;
 
 /**
- * A protocol that a node runs besides membership. It is a machine: inputs go in and effects come out. It must be
- * consistent before the node performs the first effect, and must not use I/O, clocks or randomness other than those it
- * was given.
+ * A protocol that runs on top of membership. It is a deterministic state machine: it must be consistent before its
+ * first effect is performed, and must not use I/O, or any clock or randomness that was not passed in.
  *
- * @param <M> its messages
- * @param <C> its commands from the application
+ * @param <M> its message type
+ * @param <C> its command type
  */
 public interface Protocol<M extends Encodable, C> {
-    /** Everything that a protocol reacts to. */
+    /** The inputs of a protocol. */
     sealed interface Input<M, C> {
-        /** A message arrived. {@code from} is the sender's own address, also if the message came by stream. */
+        /** A message arrived. {@code from} is the sender's advertised address, even over TCP. */
         record Received<M, C>(Address from, M message) implements Input<M, C> {}
 
         /**
-         * A command from the application. One {@link Effect.Complete} or {@link Effect.Reject} with this id must follow,
-         * now or later. An {@link IllegalArgumentException} refuses the command with its message; the protocol must not
-         * have changed then.
+         * A command from the application. Exactly one {@link Effect.Complete} or {@link Effect.Reject} with this id
+         * must follow, now or later. Throwing {@link IllegalArgumentException} before any state change also rejects the
+         * command.
          */
         record CommandReceived<M, C>(long id, C command) implements Input<M, C> {}
 
-        /** A member changed. {@link ProtocolContext} already includes the change. */
+        /** Membership changed. The {@link ProtocolContext} already reflects the change. */
         record MembershipChanged<M, C>(MembershipEvent change) implements Input<M, C> {}
 
         /** A peer's digest differs from ours, because of this protocol or another one. */
         record DigestMismatch<M, C>(Address peer) implements Input<M, C> {}
 
-        /**
-         * The stream to this peer broke, or refused a message because too much waits for the peer. Messages that were
-         * sent by stream may be lost.
-         */
+        /** The TCP stream to this peer failed, or its send buffer is full. Messages sent over it may be lost. */
         record StreamFailed<M, C>(Address peer) implements Input<M, C> {}
 
         /**
-         * A probe is about to go to this peer. A datagram to the peer that is sent now shares its packet. Only {@link
+         * A probe is about to be sent to this peer; a UDP message sent now is piggybacked on it. Only {@link
          * dev.grapevine.coordinates.CoordinateProtocol} receives this.
          */
         record BeforeProbe<M, C>(Address peer) implements Input<M, C> {}
 
-        /** A member answered a probe by datagram after this time. Only topics and coordinates receive this. */
+        /** A member acked a UDP probe after this round-trip time. Only topics and coordinates receive this. */
         record RttMeasured<M, C>(Member member, long roundTripNanos) implements Input<M, C> {}
 
         /**
-         * The {@link WallClock} has jumped forward: the machine slept for this time, or somebody set the clock. A
-         * negative time takes back the last such input, because the clock was set right again.
+         * The {@link WallClock} jumped forward: the host was suspended for this long, or its clock was stepped. A
+         * negative value retracts the previous jump, because the clock was corrected.
          */
         record ClockJumped<M, C>(long nanos) implements Input<M, C> {}
 
@@ -62,21 +58,22 @@ public interface Protocol<M extends Encodable, C> {
     /** An action that the node performs for a protocol, in order, after {@link #handle} has returned. */
     sealed interface Effect<M> {
         /**
-         * Send a message. Datagrams may be lost, repeated or reordered; consecutive ones to one peer share a packet. A
-         * stream keeps the order and carries messages of up to 16 MiB. It opens on demand; see {@link Input.StreamFailed}.
+         * Send a message. UDP messages may be lost, duplicated or reordered; consecutive ones to the same peer share a
+         * packet. A TCP stream preserves order, carries up to 16 MiB per message and opens on demand; see {@link
+         * Input.StreamFailed}.
          */
         record Send<M>(Address to, M message, boolean byStream) implements Effect<M> {
-            /** Sends by datagram. */
+            /** Sends over UDP. */
             public Send(Address to, M message) {
                 this(to, message, false);
             }
         }
 
         /**
-         * Send a small message to all live members along a tree with this node at its root. A member receives it within
-         * a few hops as {@link Input.Received} from this node's address, before or after messages that were sent by
-         * {@link Send}. Nothing is confirmed or repeated: a lost packet costs a whole branch the message, so the
-         * protocol must repair losses. Messages of one moment share packets.
+         * Send a small message to all live members along a tree rooted at this node. Members get it within a few hops
+         * as {@link Input.Received} from this node's address, unordered relative to {@link Send}. There are no acks or
+         * retries: one lost packet cuts off a whole subtree, so the protocol must repair losses itself. Concurrent
+         * broadcasts share packets.
          */
         record Broadcast<M>(M message) implements Effect<M> {}
 
@@ -86,15 +83,15 @@ public interface Protocol<M extends Encodable, C> {
         /** Publish an event to the application. */
         record Publish<M>(Event event) implements Effect<M> {}
 
-        /** Answer a command. */
+        /** Complete a command. */
         record Complete<M>(long id, Object result) implements Effect<M> {
-            /** Answers a command without a result. */
+            /** Completes a command that has no result. */
             public Complete(long id) {
                 this(id, true);
             }
         }
 
-        /** Refuse a command; {@code reason} is a sentence that explains what to do. */
+        /** Fail a command; {@code reason} becomes the error message. */
         record Reject<M>(long id, String reason) implements Effect<M> {}
     }
 
@@ -105,20 +102,19 @@ public interface Protocol<M extends Encodable, C> {
     long nextDeadlineNanos();
 
     /**
-     * A 32-bit digest of the protocol's state, equal on nodes with equal state; 0 for none. Every probe carries the
-     * combined digests of all protocols. The node reads the digest only after inputs, so one that changes with time
-     * alone is as old as the last input.
+     * Returns a 32-bit digest of the protocol's state, or 0 for none. Every probe carries the combined digest of all
+     * protocols. It is read only after inputs, so a digest that depends on time is as of the last input.
      */
     default int digest(long nowNanos) {
         return 0;
     }
 
-    /** What this node has, if a member that joins gets all of it. */
+    /** Returns the ranges that a joining member must receive to complete its initial sync. */
     default List<SequenceRange> syncRanges() {
         return List.of();
     }
 
-    /** Whether this node has as much as another one had with this mark. */
+    /** Returns whether this node has everything in another node's range. */
     default boolean contains(SequenceRange range) {
         return true;
     }

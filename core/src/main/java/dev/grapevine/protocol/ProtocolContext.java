@@ -6,17 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Protocol}'s view of its node while it handles one input. Values are computed on demand. Do not store this
- * object.
+ * What a {@link Protocol} can see of its node while it handles one input. Values are computed on demand. Valid only
+ * during the call.
  */
 public interface ProtocolContext {
-    /** Nanoseconds since this node started. */
+    /** Returns the monotonic time since this node started. */
     long nowNanos();
 
-    /** The wall clock, milliseconds since 1970. */
+    /** Returns the wall clock in epoch milliseconds. */
     long epochMillis();
 
-    /** This node as others know it. */
+    /** Returns this node's own member record. */
     Member self();
 
     /** The member with this name; null if there is none. It may have failed or left. */
@@ -27,25 +27,25 @@ public interface ProtocolContext {
     int liveMembers();
 
     /**
-     * Whether this node has never met another member although it was given seeds. Then there may be members that it does
-     * not know.
+     * Returns whether this node has seeds but has not yet reached another member. Its member list may then be
+     * incomplete.
      */
     default boolean isJoining() {
         return false;
     }
 
-    /** Addresses of up to {@code count} distinct live peers, drawn at random. */
+    /** Returns the addresses of up to {@code count} distinct random live peers. */
     List<Address> samplePeers(int count);
 
     /**
-     * All members. Building the list takes time in proportion to their number. So while many members change, the list
-     * may be half a gossip period old, or half a millisecond per member. The same object means that nothing changed.
+     * Returns a cached snapshot of all members. Building one is O(N), so during churn it may be stale by half a gossip
+     * interval or half a millisecond per member, whichever is longer. The same instance means that nothing changed.
      */
     MemberSnapshot snapshot();
 
-    /** All members as of now. */
+    /** Returns an up-to-date snapshot of all members. */
     MemberSnapshot freshSnapshot();
 
-    /** Most bytes of a message that fits one datagram with its envelope. */
+    /** Returns the size of the largest message that fits in one UDP packet. */
     int maxDatagramBytes();
 }

@@ -1,4 +1,4 @@
 package dev.grapevine.protocol;
 
-/** What a node has of one source: everything numbered {@code first..last}. */
+/** The sequence numbers {@code first..last} that a node has from one source. */
 public record SequenceRange(long source, long first, long last) {}

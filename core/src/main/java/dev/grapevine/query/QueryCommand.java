@@ -6,14 +6,14 @@ import java.util.Map;
 /** The application's commands about queries. */
 public sealed interface QueryCommand extends Command {
     /**
-     * Asks all live members with matching tags, this node included. Answered with {@link QueryProtocol.Result} once all have
-     * answered or the deadline has passed.
+     * Queries all live members with matching tags, including this node. Completes with {@link QueryProtocol.Result}
+     * once all have responded or the timeout expires.
      *
-     * @param tags required tags with their values; empty to ask all members
-     * @param timeoutNanos up to an hour; 0 for a default that depends on the size of the cluster
+     * @param tags required tag values; empty to query all members
+     * @param timeoutNanos up to an hour; 0 for a default that depends on the cluster size
      */
     record Start(String name, byte[] payload, Map<String, String> tags, long timeoutNanos) implements QueryCommand {}
 
-    /** Answers a {@link QueryReceived}, once. Refused if it is too late or too large. */
+    /** Responds to a {@link QueryReceived}, at most once. Rejected if it is too late or too large. */
     record Respond(String sender, long id, byte[] payload) implements QueryCommand {}
 }

@@ -10,24 +10,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The messages of queries. They name members instead of addresses, so that a reply never goes to an address in a
- * packet.
+ * The query protocol's messages. They carry member names instead of addresses, so that a forged packet cannot redirect
+ * a response.
  */
 public sealed interface QueryMessage extends Encodable {
     /** Most bytes of a query's name. */
     int MAX_NAME_BYTES = 64;
 
-    /** Most bytes of a question's or an answer's payload. */
+    /** Maximum payload size of a request or response. */
     int MAX_PAYLOAD_BYTES = 1024;
 
-    /** Most tags in a question. */
+    /** Maximum number of tags in a request. */
     int MAX_TAGS = 16;
 
     /**
-     * A question.
+     * A query request.
      *
-     * @param relay the member that relayed it; empty if the asker sent it
-     * @param remainingMillis the asker's remaining time, milliseconds
+     * @param relay the member that relayed it; empty if it came directly
+     * @param remainingMillis time until the sender's deadline
      * @param tags that the receiver must have
      */
     record Request(
@@ -40,7 +40,7 @@ public sealed interface QueryMessage extends Encodable {
             byte[] payload)
             implements QueryMessage {
         public Request {
-            tags = new TreeMap<>(tags); // sorted, so that all nodes encode it equally
+            tags = new TreeMap<>(tags); // sorted, for a canonical encoding
         }
 
         Request via(String relay) {
@@ -59,10 +59,10 @@ public sealed interface QueryMessage extends Encodable {
         }
     }
 
-    /** Asks a relay to send this question to {@code target}. */
+    /** Asks a relay to forward this request to {@code target}. */
     record Relay(String target, Request request) implements QueryMessage {}
 
-    /** Goes to the asker, or to the relay that sent the question. */
+    /** An ack, or a response if {@code hasPayload}. Goes to the sender or to the relay that forwarded the request. */
     record Response(long id, String sender, String member, boolean hasPayload, byte[] payload)
             implements QueryMessage {}
 

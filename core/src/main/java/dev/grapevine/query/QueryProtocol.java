@@ -19,13 +19,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks many members a question, and collects their acknowledgements and answers until a deadline. The asking node knows
- * all members, so it asks each of them itself, at a steady pace, in up to {@value #ROUNDS} rounds. In the last two
- * rounds {@value #RELAYS} other members relay each question and its reply. The default deadline is that of Serf
+ * Scatter-gather queries: sends a request to many members and collects their acks and responses until a deadline. The
+ * sender knows all members, so it contacts each directly, paced, in up to {@value #ROUNDS} rounds. In the last two
+ * rounds, {@value #RELAYS} other members relay each request and its response. The default timeout is Serf's
  * (serf/serf.go).
  *
- * <p>A query costs at most {@value #MOST_MESSAGES} messages per member, none larger than a datagram. A relay passes
- * each message on once. Replies go to a member by its name, never to an address in a packet.
+ * <p>A query costs at most {@value #MAX_MESSAGES_PER_MEMBER} messages per member, each within one UDP packet. A relay
+ * forwards each message once. Responses are addressed by member name, never to an address taken from a packet, which
+ * prevents reflection attacks.
  */
 public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand> {
     private static final int ROUNDS = 4;
@@ -33,66 +34,66 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     private static final int RELAYS = 2;
 
     /**
-     * Most messages per member. There are 2 direct questions and 4 relayed ones of two steps each. Each gets an
-     * acknowledgement on the same path, and the answer takes all paths.
+     * Worst case: 2 direct requests and 4 relayed ones of two hops each. Each is acked on the same path, and the
+     * response takes all paths.
      */
-    static final int MOST_MESSAGES = (2 + 2 * 4) + (2 + 2 * 4) + (1 + 2 * 4);
+    static final int MAX_MESSAGES_PER_MEMBER = (2 + 2 * 4) + (2 + 2 * 4) + (1 + 2 * 4);
 
     /**
-     * The results of a query.
+     * The result of a query.
      *
-     * @param recipients number of members asked
-     * @param acknowledged names of the members that received the question
+     * @param recipients number of members queried
+     * @param acknowledged names of the members that acked the request
      */
     public record Result(int recipients, List<String> acknowledged, List<MemberResponse> responses) {}
 
-    /** The answer of one member. */
+    /** One member's response. */
     public record MemberResponse(String member, byte[] payload) {}
 
     private sealed interface Timer {
-        record Ask(long id) implements Timer {}
+        record SendRound(long id) implements Timer {}
 
         record Deadline(long id) implements Timer {}
 
-        record Forget(Key key) implements Timer {}
+        record Expire(Key key) implements Timer {}
     }
 
-    private record Key(String asker, long id) {}
+    private record Key(String sender, long id) {}
 
     /** A query that this node started. */
-    private static final class Running {
+    private static final class OutgoingQuery {
         final long command;
-        final QueryCommand.Start ask;
+        final QueryCommand.Start start;
         final long deadlineNanos;
-        final Set<String> asked;
+        final Set<String> recipients;
         final Set<String> acknowledged = new LinkedHashSet<>();
         final Map<String, MemberResponse> responses = new LinkedHashMap<>();
         int round;
         Iterator<String> next;
 
-        Running(long command, QueryCommand.Start ask, long deadlineNanos, Set<String> asked) {
+        OutgoingQuery(long command, QueryCommand.Start start, long deadlineNanos, Set<String> recipients) {
             this.command = command;
-            this.ask = ask;
+            this.start = start;
             this.deadlineNanos = deadlineNanos;
-            this.asked = asked;
-            next = asked.iterator();
+            this.recipients = recipients;
+            next = recipients.iterator();
         }
     }
 
-    /** A question from another member. */
-    private static final class Put {
+    /** A query from another member. */
+    private static final class IncomingQuery {
         final long deadlineNanos;
-        final Set<String> ways = new LinkedHashSet<>(); // names of the members that sent or relayed it
+        final Set<String> returnPaths = new LinkedHashSet<>(); // names of the members that sent or relayed it
 
-        byte @Nullable [] answer;
+        byte @Nullable [] response;
 
-        Put(long deadlineNanos) {
+        IncomingQuery(long deadlineNanos) {
             this.deadlineNanos = deadlineNanos;
         }
     }
 
     private static final int MAX_RUNNING = 64;
-    private static final int MAX_PUT = 1024;
+    private static final int MAX_INCOMING = 1024;
     private static final int BURST = 64;
     private static final long BURST_NANOS = 5_000_000;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
@@ -100,16 +101,20 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     private final long gossipNanos;
     private final RandomGenerator random;
     private final Timers<Timer> timers = new Timers<>();
-    private final Map<Long, Running> running = new LinkedHashMap<>();
-    private final LinkedHashMap<Key, Put> put = new LinkedHashMap<>();
+    private final Map<Long, OutgoingQuery> running = new LinkedHashMap<>();
+    private final LinkedHashMap<Key, IncomingQuery> incoming = new LinkedHashMap<>();
 
-    /** @param gossipNanos the cluster's gossip interval, nanoseconds, {@code > 0}; deadlines are multiples of it */
+    /**
+     * Creates the protocol.
+     *
+     * @param gossipNanos the gossip interval, {@code > 0}; default timeouts are multiples of it
+     */
     public QueryProtocol(long gossipNanos, RandomGenerator random) {
         this.gossipNanos = gossipNanos;
         this.random = random;
     }
 
-    /** The default deadline for that many members: 16 gossip intervals for each power of ten (serf/serf.go). */
+    /** Returns the default timeout: 16 gossip intervals per power of ten of members (serf/serf.go). */
     static long defaultTimeoutNanos(int members, long gossipNanos) {
         return 16 * gossipNanos * (long) Math.max(1, Math.ceil(Math.log10(members + 1.0)));
     }
@@ -121,37 +126,37 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
 
     @Override
     public void handle(
-            Input<QueryMessage, QueryCommand> input, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
+            Input<QueryMessage, QueryCommand> input, ProtocolContext context, List<Effect<QueryMessage>> effects) {
         switch (input) {
-            case Input.CommandReceived(long id, QueryCommand.Start ask) -> begin(id, ask, moment, effects);
-            case Input.CommandReceived(long id, QueryCommand.Respond(String asker, long query, byte[] payload)) -> {
-                answer(new Key(asker, query), payload, moment, effects);
+            case Input.CommandReceived(long id, QueryCommand.Start start) -> begin(id, start, context, effects);
+            case Input.CommandReceived(long id, QueryCommand.Respond(String sender, long query, byte[] payload)) -> {
+                respond(new Key(sender, query), payload, context, effects);
                 effects.add(new Effect.Complete<>(id));
             }
-            case Input.Received(Address from, Request question) -> questioned(question, moment, effects);
-            case Input.Received(Address from, Relay(String target, Request question)) -> {
-                if (target.equals(moment.self().name())) questioned(question, moment, effects);
-                // Add our name, so that the reply can return through this node.
-                else send(target, question.via(moment.self().name()), moment, effects);
+            case Input.Received(Address from, Request request) -> onRequest(request, context, effects);
+            case Input.Received(Address from, Relay(String target, Request request)) -> {
+                if (target.equals(context.self().name())) onRequest(request, context, effects);
+                // Add our name, so that the response is routed back through this node.
+                else send(target, request.via(context.self().name()), context, effects);
             }
-            case Input.Received(Address from, Response reply) -> replied(reply, moment, effects);
+            case Input.Received(Address from, Response response) -> onResponse(response, context, effects);
             default -> {}
         }
-        for (Timer due; (due = timers.pollDue(moment.nowNanos())) != null; ) {
+        for (Timer due; (due = timers.pollDue(context.nowNanos())) != null; ) {
             switch (due) {
-                case Timer.Ask(long id) -> ask(id, moment, effects);
+                case Timer.SendRound(long id) -> sendRound(id, context, effects);
                 case Timer.Deadline(long id) -> finish(id, effects);
-                case Timer.Forget(Key key) -> put.remove(key);
+                case Timer.Expire(Key key) -> incoming.remove(key);
             }
         }
     }
 
     private static void send(
-            String name, QueryMessage message, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        Member member = moment.member(name);
+            String name, QueryMessage message, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        Member member = context.member(name);
         if (member != null
                 && member.isLive()
-                && !member.address().equals(moment.self().address()))
+                && !member.address().equals(context.self().address()))
             effects.add(new Effect.Send<>(member.address(), message));
     }
 
@@ -162,126 +167,126 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
     // ---- outgoing queries
 
     private void begin(
-            long command, QueryCommand.Start ask, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        limit("a query", ask.payload().length);
-        int name = Wire.utf8Size(ask.name());
-        if (name < 1 || name > QueryMessage.MAX_NAME_BYTES)
+            long command, QueryCommand.Start start, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        checkPayload("query", start.payload().length);
+        int nameBytes = Wire.utf8Size(start.name());
+        if (nameBytes < 1 || nameBytes > QueryMessage.MAX_NAME_BYTES)
             throw new IllegalArgumentException(
-                    "a query's name has 1 to " + QueryMessage.MAX_NAME_BYTES + " bytes of UTF-8, not " + name);
-        if (ask.tags().size() > QueryMessage.MAX_TAGS)
-            throw new IllegalArgumentException("a query names at most " + QueryMessage.MAX_TAGS + " tags, not "
-                    + ask.tags().size());
-        if (ask.timeoutNanos() < 0 || ask.timeoutNanos() > MAX_TIMEOUT_NANOS)
+                    "query name must be 1 to " + QueryMessage.MAX_NAME_BYTES + " bytes of UTF-8: " + nameBytes);
+        if (start.tags().size() > QueryMessage.MAX_TAGS)
+            throw new IllegalArgumentException("query must have at most " + QueryMessage.MAX_TAGS + " tags: "
+                    + start.tags().size());
+        if (start.timeoutNanos() < 0 || start.timeoutNanos() > MAX_TIMEOUT_NANOS)
             throw new IllegalArgumentException(
-                    "a query waits up to an hour, not " + ask.timeoutNanos() / 1_000_000 + " ms");
+                    "query timeout must be between 0 and 1 hour: " + start.timeoutNanos() / 1_000_000 + " ms");
         if (running.size() >= MAX_RUNNING)
             throw new IllegalArgumentException(
-                    MAX_RUNNING + " queries of this node are running: ask again when one is done");
+                    "too many running queries: the limit is " + MAX_RUNNING);
         long timeoutNanos =
-                ask.timeoutNanos() > 0 ? ask.timeoutNanos() : defaultTimeoutNanos(moment.liveMembers(), gossipNanos);
-        Set<String> asked = new LinkedHashSet<>();
-        for (Member member : moment.freshSnapshot().members())
-            if (member.isLive() && matches(member, ask.tags())) asked.add(member.name());
+                start.timeoutNanos() > 0 ? start.timeoutNanos() : defaultTimeoutNanos(context.liveMembers(), gossipNanos);
+        Set<String> recipients = new LinkedHashSet<>();
+        for (Member member : context.freshSnapshot().members())
+            if (member.isLive() && matches(member, start.tags())) recipients.add(member.name());
         long id = random.nextLong();
-        running.put(id, new Running(command, ask, moment.nowNanos() + timeoutNanos, asked));
-        timers.set(new Timer.Deadline(id), moment.nowNanos() + timeoutNanos);
-        if (asked.isEmpty()) finish(id, effects);
-        else ask(id, moment, effects);
+        running.put(id, new OutgoingQuery(command, start, context.nowNanos() + timeoutNanos, recipients));
+        timers.set(new Timer.Deadline(id), context.nowNanos() + timeoutNanos);
+        if (recipients.isEmpty()) finish(id, effects);
+        else sendRound(id, context, effects);
     }
 
-    private static void limit(String what, int bytes) {
+    private static void checkPayload(String kind, int bytes) {
         if (bytes > QueryMessage.MAX_PAYLOAD_BYTES)
-            throw new IllegalArgumentException(what + " of " + bytes + " bytes is refused: the limit is "
+            throw new IllegalArgumentException(kind + " payload is " + bytes + " bytes, the limit is "
                     + QueryMessage.MAX_PAYLOAD_BYTES + " bytes");
     }
 
-    private void ask(long id, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        Running query = running.get(id);
+    private void sendRound(long id, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        OutgoingQuery query = running.get(id);
         if (query == null) return;
-        long leftNanos = query.deadlineNanos - moment.nowNanos();
-        String self = moment.self().name();
-        Request question = new Request(
-                id, self, "", query.ask.name(), (int) (leftNanos / 1_000_000), query.ask.tags(), query.ask.payload());
+        long remainingNanos = query.deadlineNanos - context.nowNanos();
+        String self = context.self().name();
+        Request request = new Request(
+                id, self, "", query.start.name(), (int) (remainingNanos / 1_000_000), query.start.tags(), query.start.payload());
         boolean direct = query.round < DIRECT_ROUNDS;
         for (int sent = 0; sent < BURST && query.next.hasNext(); ) {
             String member = query.next.next();
-            // A member that acknowledged may only need time, so it gets no relayed question.
+            // A member that acked is reachable and only slow, so it needs no relay.
             if (query.responses.containsKey(member) || !direct && query.acknowledged.contains(member)) continue;
             sent++;
-            if (member.equals(self)) questioned(question, moment, effects);
-            else if (direct) send(member, question, moment, effects);
+            if (member.equals(self)) onRequest(request, context, effects);
+            else if (direct) send(member, request, context, effects);
             else
-                for (Address relay : moment.samplePeers(RELAYS))
-                    effects.add(new Effect.Send<>(relay, new Relay(member, question)));
+                for (Address relay : context.samplePeers(RELAYS))
+                    effects.add(new Effect.Send<>(relay, new Relay(member, request)));
         }
         if (query.next.hasNext()) {
-            timers.set(new Timer.Ask(id), moment.nowNanos() + BURST_NANOS);
+            timers.set(new Timer.SendRound(id), context.nowNanos() + BURST_NANOS);
         } else if (++query.round < ROUNDS) {
-            query.next = query.asked.iterator();
-            timers.set(new Timer.Ask(id), moment.nowNanos() + Math.max(1, leftNanos / (ROUNDS + 1)));
+            query.next = query.recipients.iterator();
+            timers.set(new Timer.SendRound(id), context.nowNanos() + Math.max(1, remainingNanos / (ROUNDS + 1)));
         }
     }
 
-    private void replied(Response reply, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        if (!reply.sender().equals(moment.self().name())) {
-            send(reply.sender(), reply, moment, effects);
+    private void onResponse(Response response, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        if (!response.sender().equals(context.self().name())) {
+            send(response.sender(), response, context, effects);
             return;
         }
-        Running query = running.get(reply.id());
-        if (query == null || !query.asked.contains(reply.member())) return;
-        query.acknowledged.add(reply.member());
-        if (!reply.hasPayload()) return;
-        query.responses.putIfAbsent(reply.member(), new MemberResponse(reply.member(), reply.payload()));
-        if (query.responses.size() == query.asked.size()) finish(reply.id(), effects);
+        OutgoingQuery query = running.get(response.id());
+        if (query == null || !query.recipients.contains(response.member())) return;
+        query.acknowledged.add(response.member());
+        if (!response.hasPayload()) return;
+        query.responses.putIfAbsent(response.member(), new MemberResponse(response.member(), response.payload()));
+        if (query.responses.size() == query.recipients.size()) finish(response.id(), effects);
     }
 
     private void finish(long id, List<Effect<QueryMessage>> effects) {
-        Running query = running.remove(id);
+        OutgoingQuery query = running.remove(id);
         if (query == null) return;
         timers.cancel(new Timer.Deadline(id));
-        timers.cancel(new Timer.Ask(id));
+        timers.cancel(new Timer.SendRound(id));
         effects.add(new Effect.Complete<>(
                 query.command,
                 new Result(
-                        query.asked.size(), List.copyOf(query.acknowledged), List.copyOf(query.responses.values()))));
+                        query.recipients.size(), List.copyOf(query.acknowledged), List.copyOf(query.responses.values()))));
     }
 
     // ---- incoming queries
 
-    private void questioned(Request question, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        if (!matches(moment.self(), question.tags())) return; // the asking node may know older tags
-        Key key = new Key(question.sender(), question.id());
-        Put known = put.get(key);
-        if (known == null) {
-            known = new Put(moment.nowNanos() + Math.min(question.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
-            put.put(key, known);
-            timers.set(new Timer.Forget(key), known.deadlineNanos + 1_000_000_000L);
-            if (put.size() > MAX_PUT)
-                timers.cancel(new Timer.Forget(put.pollFirstEntry().getKey()));
+    private void onRequest(Request request, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        if (!matches(context.self(), request.tags())) return; // the sender may have stale tags
+        Key key = new Key(request.sender(), request.id());
+        IncomingQuery query = incoming.get(key);
+        if (query == null) {
+            query = new IncomingQuery(context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
+            incoming.put(key, query);
+            timers.set(new Timer.Expire(key), query.deadlineNanos + 1_000_000_000L);
+            if (incoming.size() > MAX_INCOMING)
+                timers.cancel(new Timer.Expire(incoming.pollFirstEntry().getKey()));
             effects.add(new Effect.Publish<>(new QueryReceived(
-                    question.sender(), question.id(), question.name(), question.payload(), known.deadlineNanos)));
+                    request.sender(), request.id(), request.name(), request.payload(), query.deadlineNanos)));
         }
-        String way = question.relay().isEmpty() ? question.sender() : question.relay();
-        if (known.ways.size() <= (ROUNDS - DIRECT_ROUNDS) * RELAYS) known.ways.add(way);
-        reply(key, known.answer, way, moment, effects);
+        String returnPath = request.relay().isEmpty() ? request.sender() : request.relay();
+        if (query.returnPaths.size() <= (ROUNDS - DIRECT_ROUNDS) * RELAYS) query.returnPaths.add(returnPath);
+        sendResponse(key, query.response, returnPath, context, effects);
     }
 
-    private void answer(Key key, byte[] payload, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        limit("an answer", payload.length);
-        Put known = put.get(key);
-        if (known == null || moment.nowNanos() > known.deadlineNanos)
-            throw new IllegalArgumentException("the answer is too late: the query of " + key.asker() + " is over");
-        if (known.answer != null) throw new IllegalArgumentException("the query of " + key.asker() + " was answered");
-        known.answer = payload;
-        for (String way : known.ways) reply(key, payload, way, moment, effects);
+    private void respond(Key key, byte[] payload, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        checkPayload("response", payload.length);
+        IncomingQuery query = incoming.get(key);
+        if (query == null || context.nowNanos() > query.deadlineNanos)
+            throw new IllegalArgumentException("response is too late: the query from " + key.sender() + " has expired");
+        if (query.response != null) throw new IllegalArgumentException("already responded to the query from " + key.sender());
+        query.response = payload;
+        for (String returnPath : query.returnPaths) sendResponse(key, payload, returnPath, context, effects);
     }
 
-    private void reply(
-            Key key, byte @Nullable [] answer, String way, ProtocolContext moment, List<Effect<QueryMessage>> effects) {
-        String self = moment.self().name();
+    private void sendResponse(
+            Key key, byte @Nullable [] response, String returnPath, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+        String self = context.self().name();
         Response reply =
-                new Response(key.id(), key.asker(), self, answer != null, answer == null ? new byte[0] : answer);
-        if (way.equals(self)) replied(reply, moment, effects);
-        else send(way, reply, moment, effects);
+                new Response(key.id(), key.sender(), self, response != null, response == null ? new byte[0] : response);
+        if (returnPath.equals(self)) onResponse(reply, context, effects);
+        else send(returnPath, reply, context, effects);
     }
 }

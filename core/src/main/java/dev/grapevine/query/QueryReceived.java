@@ -3,8 +3,8 @@ package dev.grapevine.query;
 import dev.grapevine.core.Event;
 
 /**
- * A member asks this node a question. The application answers with {@link QueryCommand.Respond}.
+ * A query arrived. The application responds with {@link QueryCommand.Respond}.
  *
- * @param deadlineNanos nanoseconds since this node started
+ * @param deadlineNanos on this node's monotonic clock
  */
 public record QueryReceived(String sender, long id, String name, byte[] payload, long deadlineNanos) implements Event {}

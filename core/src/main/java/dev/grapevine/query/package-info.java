@@ -1,4 +1,4 @@
-/** Questions to all members, or to those with matching tags, with answers until a deadline. */
+/** Scatter-gather queries to all members, or to those with matching tags. */
 @NullMarked
 package dev.grapevine.query;
 

@@ -16,7 +16,7 @@ public final class ContentHash {
         return of(START, bytes);
     }
 
-    /** The same, continuing from an earlier hash. */
+    /** Hashes the bytes, continuing from an earlier hash. */
     static long of(long start, ByteBuffer bytes) {
         long state = mix(start, bytes.remaining());
         int at = bytes.position();

@@ -6,8 +6,8 @@ import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 
 /**
- * Hashes effects to 64 bits: the kind, and all addresses, numbers, texts and bytes. Of an event or answer that is not
- * a record of plain values, only the class and what precedes the other value count. Not thread-safe.
+ * Hashes effects to 64 bits, covering their type and all addresses, numbers, strings and bytes. If an event or result
+ * contains an unsupported value, only what precedes that value is hashed. Not thread-safe.
  */
 public final class EffectHash {
     private final ValueWriter values = new ValueWriter();
@@ -30,8 +30,8 @@ public final class EffectHash {
         written.clear();
         try {
             values.write(effect, written);
-        } catch (UnsupportedValueException unknown) {
-            // What was written before that value counts, which includes the classes around it.
+        } catch (UnsupportedValueException e) {
+            // Hash what was written before that value, which includes the enclosing classes.
         }
         return ContentHash.of(written.asByteBuffer());
     }

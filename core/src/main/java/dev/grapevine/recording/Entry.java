@@ -8,13 +8,13 @@ public sealed interface Entry {
     /**
      * The first record of every segment.
      *
-     * @param machine the kind of machine, needed to create it again: {@code node} for {@link
+     * @param machine the kind of machine, needed to recreate it: {@code node} for {@link
      *     dev.grapevine.stack.NodeMachine}
      * @param name of the node
      * @param recording random id that all segments of a recording share
      * @param segment number of this segment, from 0
      * @param firstInput number of the first input in this segment
-     * @param startEpochMillis the wall clock when the machine was created, milliseconds since 1970
+     * @param startEpochMillis the wall clock when the machine was created
      * @param seed of the machine's random generator, L64X128MixRandom
      * @param settings the machine's settings, see {@link EntryDecoder#settings}
      */
@@ -28,7 +28,7 @@ public sealed interface Entry {
             long seed,
             byte[] settings)
             implements Entry {
-        static final Header EXAMPLE = new Header("", "", 0, 0, 0, 0, 0, new byte[0]);
+        static final Header PROTOTYPE = new Header("", "", 0, 0, 0, 0, 0, new byte[0]);
 
         Header visitFields(Fields f) {
             return new Header(
@@ -44,7 +44,7 @@ public sealed interface Entry {
     }
 
     /**
-     * An input and its outcome.
+     * An input and its result.
      *
      * @param nowNanos the machine's time
      */

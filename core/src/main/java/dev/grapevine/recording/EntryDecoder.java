@@ -16,59 +16,61 @@ import org.jspecify.annotations.Nullable;
 public final class EntryDecoder {
 
     private final ByteBuffer segment;
-    private final String place;
+    private final String location;
     private final ValueReader values;
     private final CRC32C crc = new CRC32C();
     private int offset;
     private int tornBytes;
-    private ByteBuffer found = ByteBuffer.allocate(0);
+    private ByteBuffer eventBytes = ByteBuffer.allocate(0);
 
     /**
+     * Creates a decoder.
+     *
      * @param segment the whole segment, between position and limit
-     * @param place its name in error messages, such as the file's name
+     * @param location its name in error messages, such as the file name
      * @param keys the keys that commands refer to
-     * @throws RecordingException if it does not begin like a segment
+     * @throws RecordingException if it does not start with the magic bytes
      */
-    public EntryDecoder(ByteBuffer segment, String place, KeyFinder keys) {
+    public EntryDecoder(ByteBuffer segment, String location, KeyFinder keys) {
         this.segment = segment.slice();
-        this.place = place;
+        this.location = location;
         this.values = new ValueReader(keys);
         // A segment that was torn at its very beginning has only a part of the eight bytes.
         for (int i = 0; i < 8 && i < this.segment.limit(); i++) {
             if (this.segment.get(i) == (byte) (EntryEncoder.MAGIC >>> (56 - 8 * i))) continue;
             throw new RecordingException(
-                    i < 7 ? place + " is no recording" : place + " is a recording in another version of the format");
+                    i < 7 ? location + " is not a recording" : location + " has an unsupported recording format version");
         }
         offset = Math.min(8, this.segment.limit());
     }
 
     /**
-     * The next record; null at the end, which may be torn: see {@link #tornBytes}.
+     * Returns the next record; null at the end, which may be a torn write: see {@link #tornBytes}.
      *
-     * @throws RecordingException if a byte was changed; the message names the place
+     * @throws RecordingException if the segment is corrupt; the message gives the offset
      * @throws MissingKeyException if a command needs a key that was not given
      */
     public @Nullable Entry next() {
-        int left = segment.limit() - offset;
-        if (left < EntryEncoder.FRAME_BYTES) return torn(left);
+        int remaining = segment.limit() - offset;
+        if (remaining < EntryEncoder.FRAME_BYTES) return torn(remaining);
         int frame = segment.getInt(offset);
         int length = frame >>> 8;
-        if (frame == 0 && isZero(offset)) return torn(left); // the file was extended but not written
-        if ((frame & 0xFF) != EntryEncoder.check(length) || length == 0) throw damaged("a length", offset);
-        if (left < EntryEncoder.FRAME_BYTES + length) return torn(left);
+        if (frame == 0 && isZero(offset)) return torn(remaining); // the file was extended but not written
+        if ((frame & 0xFF) != EntryEncoder.check(length) || length == 0) throw corrupt("length", offset);
+        if (remaining < EntryEncoder.FRAME_BYTES + length) return torn(remaining);
         int body = offset + EntryEncoder.FRAME_BYTES;
         crc.reset();
         crc.update(segment.slice(body, length));
-        if ((int) crc.getValue() != segment.getInt(offset + 4)) throw damaged("a record", offset);
+        if ((int) crc.getValue() != segment.getInt(offset + 4)) throw corrupt("record", offset);
         Entry entry;
         try {
             entry = entry(segment.slice(body, length));
-        } catch (MalformedPacketException | IllegalArgumentException | ArithmeticException wrong) {
+        } catch (MalformedPacketException | IllegalArgumentException | ArithmeticException e) {
             throw new RecordingException(
-                    place + ": the record at byte " + offset + " holds what was never written: " + wrong.getMessage(),
-                    wrong);
-        } catch (RecordingException wrong) {
-            throw new RecordingException(place + ", byte " + offset + ": " + wrong.getMessage(), wrong);
+                    location + ": the record at byte " + offset + " is invalid: " + e.getMessage(),
+                    e);
+        } catch (RecordingException e) {
+            throw new RecordingException(location + ", byte " + offset + ": " + e.getMessage(), e);
         }
         offset = body + length;
         return entry;
@@ -80,7 +82,7 @@ public final class EntryDecoder {
      * @throws RecordingException if another version of the program recorded them
      */
     public List<MembershipEvent> membershipEvents() {
-        ByteBuffer from = found.duplicate();
+        ByteBuffer from = eventBytes.duplicate();
         List<MembershipEvent> events = new ArrayList<>();
         while (from.hasRemaining()) events.add(values.read(from, MembershipEvent.class));
         return events;
@@ -111,8 +113,8 @@ public final class EntryDecoder {
         return new ValueReader(KeyFinder.NONE).read(ByteBuffer.wrap(written), type);
     }
 
-    private @Nullable Entry torn(int left) {
-        tornBytes = left;
+    private @Nullable Entry torn(int remaining) {
+        tornBytes = remaining;
         return null;
     }
 
@@ -121,26 +123,26 @@ public final class EntryDecoder {
         return true;
     }
 
-    private RecordingException damaged(String what, int at) {
-        return new RecordingException(place + " is damaged: " + what + " at byte " + at + " is not what was written");
+    private RecordingException corrupt(String part, int at) {
+        return new RecordingException(location + " is corrupt: checksum mismatch in the " + part + " at byte " + at);
     }
 
     private Entry entry(ByteBuffer from) {
         int kind = Wire.u8(from);
         Entry entry = switch (kind) {
-            case EntryEncoder.HEADER -> Entry.Header.EXAMPLE.visitFields(Fields.reader(from));
+            case EntryEncoder.HEADER -> Entry.Header.PROTOTYPE.visitFields(Fields.reader(from));
             case EntryEncoder.GAP -> new Entry.Gap(Wire.varint(from));
             case EntryEncoder.END -> new Entry.End(Wire.varint(from));
             default -> {
                 long nowNanos = Wire.varint(from);
                 Input input = input(kind, from);
-                InputResult outcome = outcome(from);
-                found = from.slice(); // decoded only on demand
+                InputResult result = result(from);
+                eventBytes = from.slice(); // decoded only on demand
                 from.position(from.limit());
-                yield new Entry.Handled(nowNanos, input, outcome);
+                yield new Entry.Handled(nowNanos, input, result);
             }
         };
-        if (from.hasRemaining()) throw new RecordingException("a record is longer than what it holds");
+        if (from.hasRemaining()) throw new RecordingException("trailing bytes in record");
         return entry;
     }
 
@@ -153,11 +155,11 @@ public final class EntryDecoder {
             case EntryEncoder.WALL_CLOCK -> new Input.WallClock(signed(from));
             case EntryEncoder.TICK -> new Input.Tick();
             case EntryEncoder.OTHER_INPUT -> values.read(from, Input.class);
-            default -> throw new RecordingException("no kind of record is called " + kind);
+            default -> throw new RecordingException("unknown record type: " + kind);
         };
     }
 
-    private static InputResult outcome(ByteBuffer from) {
+    private static InputResult result(ByteBuffer from) {
         long count = Wire.varint(from, Integer.MAX_VALUE);
         String thrown = count == 1 ? Wire.string(from, ValueWriter.MAX_NAME) : null;
         Wire.require(from, count / 2 * 8);

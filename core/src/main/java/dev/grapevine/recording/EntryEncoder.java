@@ -38,8 +38,8 @@ public final class EntryEncoder {
     static final int GAP = 7;
     static final int END = 8;
 
-    private static final int MOST_FOUND_BYTES = MAX_BYTES - (1 << 19);
-    private static final int MOST_COMMAND_BYTES = MAX_BYTES - (1 << 20); // leaves room for the outcome
+    private static final int MAX_EVENT_BYTES = MAX_BYTES - (1 << 19);
+    private static final int MAX_COMMAND_BYTES = MAX_BYTES - (1 << 20); // leaves room for the result
 
     private final Fields out = Fields.growingWriter();
     private final CRC32C crc = new CRC32C();
@@ -47,7 +47,8 @@ public final class EntryEncoder {
     private final EffectHash hash = new EffectHash();
 
     /**
-     * Encodes a machine's settings: a record of numbers, texts, lists and other such records. Keys become fingerprints.
+     * Encodes a machine's settings: a record of numbers, strings, lists and other such records. Keys become
+     * fingerprints.
      *
      * @throws IllegalArgumentException if a value cannot be encoded
      */
@@ -55,8 +56,8 @@ public final class EntryEncoder {
         Fields out = Fields.growingWriter();
         try {
             new ValueWriter().write(settings, out);
-        } catch (UnsupportedValueException unknown) {
-            throw new IllegalArgumentException("settings cannot be recorded: " + unknown.getMessage(), unknown);
+        } catch (UnsupportedValueException e) {
+            throw new IllegalArgumentException("settings cannot be recorded: " + e.getMessage(), e);
         }
         return out.toByteArray();
     }
@@ -102,17 +103,17 @@ public final class EntryEncoder {
     private void command(long id, Command command, long nowNanos) {
         begin(COMMANDED, nowNanos);
         out.varint(id);
-        String why;
+        String reason;
         try {
             values.write(command, out);
-            if (out.position() <= MOST_COMMAND_BYTES) return;
-            why = out.position() + " bytes are more than a record holds";
-        } catch (UnsupportedValueException unknown) {
-            why = String.valueOf(unknown.getMessage());
+            if (out.position() <= MAX_COMMAND_BYTES) return;
+            reason = out.position() + " bytes exceed the maximum record size";
+        } catch (UnsupportedValueException e) {
+            reason = String.valueOf(e.getMessage());
         }
         begin(COMMANDED, nowNanos);
         out.varint(id);
-        values.write(new Unrecordable(command.getClass().getName(), why), out);
+        values.write(new Unrecordable(command.getClass().getName(), reason), out);
     }
 
     /**
@@ -132,21 +133,21 @@ public final class EntryEncoder {
             out.string(thrown.getClass().getName(), 0, ValueWriter.MAX_NAME);
         }
         out.signed(nextDeadlineNanos);
-        if (thrown == null) for (Effect effect : effects.list()) found(effect);
+        if (thrown == null) for (Effect effect : effects.list()) writeMembershipEvent(effect);
         return framed();
     }
 
     /**
-     * Stores membership events completely. They explain what happened, even if a recording cannot be replayed because
-     * it is redacted or its beginning was overwritten.
+     * Stores membership events in full. They explain what happened even if the recording cannot be replayed because its
+     * beginning was overwritten.
      */
-    private void found(Effect effect) {
+    private void writeMembershipEvent(Effect effect) {
         if (!(effect instanceof Effect.Publish(Event event)) || !(event instanceof MembershipEvent)) return;
         int before = out.position();
-        if (before > MOST_FOUND_BYTES) return; // a hundred thousand members at once: their hashes are stored above
+        if (before > MAX_EVENT_BYTES) return; // a hundred thousand members at once; only their hashes are stored
         try {
             values.write(event, out);
-        } catch (UnsupportedValueException unknown) {
+        } catch (UnsupportedValueException e) {
             out.truncate(before, 0);
         }
     }
@@ -178,7 +179,7 @@ public final class EntryEncoder {
 
     private ByteBuffer framed() {
         int length = out.position() - FRAME_BYTES;
-        if (length > MAX_BYTES) throw new IllegalStateException("a record of " + length + " bytes");
+        if (length > MAX_BYTES) throw new IllegalStateException("record is too large: " + length + " bytes");
         ByteBuffer record = out.asByteBuffer();
         crc.reset();
         crc.update(record.array(), FRAME_BYTES, length);

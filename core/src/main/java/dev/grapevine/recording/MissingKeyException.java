@@ -5,7 +5,6 @@ public final class MissingKeyException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     MissingKeyException(long fingerprint) {
-        super("the key with the fingerprint " + Long.toHexString(fingerprint)
-                + " is needed: recordings never hold keys");
+        super("missing key with fingerprint " + Long.toHexString(fingerprint) + ": recordings never contain keys");
     }
 }

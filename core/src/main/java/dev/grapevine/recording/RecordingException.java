@@ -1,18 +1,13 @@
 package dev.grapevine.recording;
 
-/**
- * A recording is unreadable: it is damaged, or another version of the program wrote it. The message names the cause and
- * the place.
- */
+/** A recording is corrupt or was written by an incompatible version. The message gives the cause and the location. */
 public final class RecordingException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** @param message a sentence for people */
     public RecordingException(String message) {
         super(message);
     }
 
-    /** @param message a sentence for people */
     public RecordingException(String message, Throwable cause) {
         super(message, cause);
     }

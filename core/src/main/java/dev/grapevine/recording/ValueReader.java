@@ -40,22 +40,24 @@ final class ValueReader {
     }
 
     /**
-     * @throws RecordingException if the bytes are no value of {@code type}
+     * Reads one value.
+     *
+     * @throws RecordingException if the bytes are not a valid {@code type}
      * @throws MissingKeyException if a needed key was not given
      */
     <T> T read(ByteBuffer from, Class<T> type) {
         try {
             Object value = read(from, type, 0);
-            if (value == null) throw new RecordingException("a value is missing");
+            if (value == null) throw new RecordingException("missing value");
             return type.cast(value);
-        } catch (MalformedPacketException damaged) {
-            throw new RecordingException("a value is damaged: " + damaged.getMessage(), damaged);
+        } catch (MalformedPacketException e) {
+            throw new RecordingException("corrupt value: " + e.getMessage(), e);
         }
     }
 
     private @Nullable Object read(ByteBuffer from, Type type, int depth) {
         if (depth > ValueWriter.MAX_DEPTH)
-            throw new RecordingException("values in values, deeper than " + ValueWriter.MAX_DEPTH);
+            throw new RecordingException("values are nested deeper than " + ValueWriter.MAX_DEPTH);
         Class<?> raw = raw(type);
         int tag = Wire.u8(from);
         Object value = switch (tag) {
@@ -64,36 +66,36 @@ final class ValueReader {
             case ValueWriter.TRUE -> Boolean.TRUE;
             case ValueWriter.INTEGER -> integer(Fields.reader(from).signed(0), boxed(raw));
             case ValueWriter.FLOATING -> floating(Double.longBitsToDouble(Wire.i64(from)), boxed(raw));
-            case ValueWriter.TEXT -> Wire.string(from, from.remaining());
+            case ValueWriter.STRING -> Wire.string(from, from.remaining());
             case ValueWriter.BYTES -> Wire.bytes(from, from.remaining());
             case ValueWriter.LIST -> list(from, type, raw, depth);
             case ValueWriter.MAP -> map(from, type, raw, depth);
             case ValueWriter.ENUM -> constant(Wire.string(from, ValueWriter.MAX_NAME), raw);
-            case ValueWriter.RECORD -> made(from, raw, depth);
-            case ValueWriter.NAMED_RECORD -> made(from, named(Wire.string(from, ValueWriter.MAX_NAME), raw), depth);
+            case ValueWriter.RECORD -> readRecord(from, raw, depth);
+            case ValueWriter.NAMED_RECORD -> readRecord(from, named(Wire.string(from, ValueWriter.MAX_NAME), raw), depth);
             case ValueWriter.ADDRESS -> Wire.address(from);
             case ValueWriter.TAGS -> Tags.NONE.visitFields(Fields.reader(from));
             case ValueWriter.KEY_RING -> ring(from);
             case ValueWriter.SECRET -> secret(from);
             case ValueWriter.DURATION -> Duration.ofNanos(Fields.reader(from).signed(0));
-            default -> throw new RecordingException("no kind of value is called " + tag);
+            default -> throw new RecordingException("unknown value tag: " + tag);
         };
         if (value == null ? !raw.isPrimitive() : boxed(raw).isInstance(value)) return value;
         String kind = value == null ? "null" : value.getClass().getSimpleName();
         throw new RecordingException(
-                "a value for " + type.getTypeName() + " is a " + kind + ": another version of the program recorded it");
+                "expected " + type.getTypeName() + " but found " + kind + ": recorded by another version of the program");
     }
 
-    private static Object integer(long value, Class<?> wanted) {
-        if (wanted == Integer.class) return Math.toIntExact(value);
-        if (wanted == Short.class) return (short) value;
-        if (wanted == Byte.class) return (byte) value;
-        if (wanted == Character.class) return (char) value;
+    private static Object integer(long value, Class<?> expected) {
+        if (expected == Integer.class) return Math.toIntExact(value);
+        if (expected == Short.class) return (short) value;
+        if (expected == Byte.class) return (byte) value;
+        if (expected == Character.class) return (char) value;
         return value;
     }
 
-    private static Object floating(double value, Class<?> wanted) {
-        if (wanted == Float.class) return (float) value;
+    private static Object floating(double value, Class<?> expected) {
+        if (expected == Float.class) return (float) value;
         return value;
     }
 
@@ -124,62 +126,63 @@ final class ValueReader {
                 : Collections.unmodifiableMap(map);
     }
 
-    private Object made(ByteBuffer from, Class<?> type, int depth) {
-        if (!type.isRecord()) throw new RecordingException(type.getName() + " is no record");
-        RecordComponent[] all = components.computeIfAbsent(type, Class::getRecordComponents);
-        Map<String, @Nullable Object> given = new HashMap<>();
-        for (long left = Wire.varint(from, 1024); left > 0; left--) {
+    private Object readRecord(ByteBuffer from, Class<?> type, int depth) {
+        if (!type.isRecord()) throw new RecordingException(type.getName() + " is not a record");
+        RecordComponent[] declared = components.computeIfAbsent(type, Class::getRecordComponents);
+        Map<String, @Nullable Object> values = new HashMap<>();
+        for (long remaining = Wire.varint(from, 1024); remaining > 0; remaining--) {
             String name = Wire.string(from, ValueWriter.MAX_NAME);
-            RecordComponent component = Arrays.stream(all)
-                    .filter(each -> each.getName().equals(name) && !given.containsKey(name))
+            RecordComponent component = Arrays.stream(declared)
+                    .filter(candidate -> candidate.getName().equals(name) && !values.containsKey(name))
                     .findFirst()
                     .orElseThrow(() -> otherVersion(type, name));
-            given.put(name, read(from, component.getGenericType(), depth + 1));
+            values.put(name, read(from, component.getGenericType(), depth + 1));
         }
-        for (RecordComponent each : all)
-            if (!given.containsKey(each.getName())) throw otherVersion(type, each.getName());
+        for (RecordComponent candidate : declared)
+            if (!values.containsKey(candidate.getName())) throw otherVersion(type, candidate.getName());
         try {
             Constructor<?> canonical = type.getDeclaredConstructor(
-                    Arrays.stream(all).map(RecordComponent::getType).toArray(Class<?>[]::new));
+                    Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new));
             canonical.setAccessible(true);
             return canonical.newInstance(
-                    Arrays.stream(all).map(each -> given.get(each.getName())).toArray());
-        } catch (InvocationTargetException refused) {
-            Throwable cause = refused.getCause() == null ? refused : refused.getCause();
+                    Arrays.stream(declared).map(candidate -> values.get(candidate.getName())).toArray());
+        } catch (InvocationTargetException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new RecordingException(
-                    type.getSimpleName() + " does not take the recorded values: " + cause.getMessage(), cause);
-        } catch (ReflectiveOperationException | InaccessibleObjectException | IllegalArgumentException closed) {
-            throw new RecordingException("cannot make a " + type.getName() + " from the recorded values", closed);
+                    type.getSimpleName() + " rejects the recorded values: " + cause.getMessage(), cause);
+        } catch (ReflectiveOperationException | InaccessibleObjectException | IllegalArgumentException e) {
+            throw new RecordingException("cannot create " + type.getName() + " from the recorded values", e);
         }
     }
 
     private static RecordingException otherVersion(Class<?> type, String component) {
-        return new RecordingException("recorded by another version of the program: it and this one differ in "
+        return new RecordingException("recorded by another version of the program: mismatch in "
                 + type.getSimpleName() + "." + component);
     }
 
-    private Class<?> named(String name, Class<?> wanted) {
-        // Load only classes that the requested type allows. A file must not choose them freely.
-        if (wanted == Object.class) throw new RecordingException("a " + name + " where anything may stand is not read");
-        if (name.equals(wanted.getName())) return wanted;
-        // No other record fits these. A node's answer to a tool has only such types, so it makes the tool load nothing.
-        if (wanted.isRecord() || wanted.getClassLoader() == null)
-            throw new RecordingException(name + " is no " + wanted.getSimpleName());
+    private Class<?> named(String name, Class<?> expected) {
+        // Load only subtypes of the expected type. A file must not be able to choose arbitrary classes.
+        if (expected == Object.class) throw new RecordingException("cannot read " + name + " where Object is expected");
+        if (name.equals(expected.getName())) return expected;
+        // These have no record subtypes. An inspection report uses only such types, so it cannot make a client load
+        // classes.
+        if (expected.isRecord() || expected.getClassLoader() == null)
+            throw new RecordingException(name + " is not a " + expected.getSimpleName());
         try {
-            Class<?> found = Class.forName(name, false, wanted.getClassLoader());
-            if (wanted.isAssignableFrom(found)) return found;
-        } catch (ClassNotFoundException | LinkageError missing) {
-            throw new RecordingException("recorded with a class that is not here: " + name, missing);
+            Class<?> found = Class.forName(name, false, expected.getClassLoader());
+            if (expected.isAssignableFrom(found)) return found;
+        } catch (ClassNotFoundException | LinkageError e) {
+            throw new RecordingException("recorded class not found: " + name, e);
         }
-        throw new RecordingException(name + " is no " + wanted.getSimpleName());
+        throw new RecordingException(name + " is not a " + expected.getSimpleName());
     }
 
     private static Object constant(String name, Class<?> raw) {
         if (raw.isEnum())
-            for (Object each : raw.getEnumConstants())
-                if (((Enum<?>) each).name().equals(name)) return each;
+            for (Object constant : raw.getEnumConstants())
+                if (((Enum<?>) constant).name().equals(name)) return constant;
         throw new RecordingException(
-                raw.getSimpleName() + " has no " + name + ": recorded by another version of the program");
+                raw.getSimpleName() + " has no constant " + name + ": recorded by another version of the program");
     }
 
     private KeyRing ring(ByteBuffer from) {
@@ -189,7 +192,7 @@ final class ValueReader {
             byte[] key = key(Wire.i64(from));
             ring = ring == null ? KeyRing.of(key) : ring.install(key);
         }
-        if (ring == null) throw new RecordingException("a ring of keys is empty");
+        if (ring == null) throw new RecordingException("empty keyring");
         return ring;
     }
 

@@ -24,9 +24,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the values of commands, settings, events and answers: numbers, texts, bytes, lists, sets, maps, enums,
- * durations, and any records of them. Equal values have equal bytes in every JVM, even unordered maps and sets. A key
- * is written as its fingerprint.
+ * Encodes the values in commands, settings, events and results: numbers, strings, bytes, collections, enums, durations,
+ * and records of them. The encoding is canonical across JVMs, even for unordered maps and sets. A key is written as its
+ * fingerprint.
  */
 final class ValueWriter {
     static final int NULL = 0;
@@ -34,7 +34,7 @@ final class ValueWriter {
     static final int TRUE = 2;
     static final int INTEGER = 3;
     static final int FLOATING = 4;
-    static final int TEXT = 5;
+    static final int STRING = 5;
     static final int BYTES = 6;
     static final int LIST = 7;
     static final int MAP = 8;
@@ -62,10 +62,10 @@ final class ValueWriter {
     }
 
     private void write(@Nullable Object value, Type declared, Fields to, int depth) {
-        if (depth > MAX_DEPTH) throw new UnsupportedValueException("values in values, deeper than " + MAX_DEPTH);
+        if (depth > MAX_DEPTH) throw new UnsupportedValueException("values are nested deeper than " + MAX_DEPTH);
         switch (value) {
             case null -> to.u8(NULL);
-            case Boolean truth -> to.u8(truth ? TRUE : FALSE);
+            case Boolean flag -> to.u8(flag ? TRUE : FALSE);
             case Long number -> tagged(INTEGER, to).signed(number);
             case Integer number -> tagged(INTEGER, to).signed(number);
             case Short number -> tagged(INTEGER, to).signed(number);
@@ -73,8 +73,8 @@ final class ValueWriter {
             case Character number -> tagged(INTEGER, to).signed(number);
             case Double number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
             case Float number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
-            case String text when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("half a character");
-            case String text -> tagged(TEXT, to).string(text, 0, EntryEncoder.MAX_BYTES);
+            case String text when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("string with an unpaired surrogate");
+            case String text -> tagged(STRING, to).string(text, 0, EntryEncoder.MAX_BYTES);
             case byte[] bytes -> tagged(BYTES, to).bytes(bytes, EntryEncoder.MAX_BYTES);
             case Enum<?> constant -> tagged(ENUM, to).string(constant.name(), 0, MAX_NAME);
             case Duration duration -> tagged(DURATION, to).signed(duration.toNanos());
@@ -85,14 +85,14 @@ final class ValueWriter {
                 for (long fingerprint : ring.fingerprints()) to.i64(fingerprint);
             }
             case List<?> list -> list(list, to, depth);
-            case Set<?> set -> unordered(LIST, set, (each, into) -> write(each, Object.class, into, depth + 1), to);
+            case Set<?> set -> unordered(LIST, set, (element, into) -> write(element, Object.class, into, depth + 1), to);
             case Map<?, ?> map -> map(map, to, depth);
-            case Record made -> made(made, declared, to, depth);
-            case Recordable composed -> list(composed.components(), to, depth);
+            case Record record -> writeRecord(record, declared, to, depth);
+            case Recordable recordable -> list(recordable.components(), to, depth);
             case Object array when array.getClass().isArray() -> array(array, to, depth);
             default ->
                 throw new UnsupportedValueException(
-                        "a value of " + value.getClass().getName());
+                        "unsupported type: " + value.getClass().getName());
         }
     }
 
@@ -109,66 +109,66 @@ final class ValueWriter {
 
     private void list(List<?> list, Fields to, int depth) {
         tagged(LIST, to).varint(list.size());
-        for (Object each : list) write(each, Object.class, to, depth + 1);
+        for (Object element : list) write(element, Object.class, to, depth + 1);
     }
 
     private void map(Map<?, ?> map, Fields to, int depth) {
-        BiConsumer<Map.Entry<?, ?>, Fields> pair = (each, into) -> {
-            write(each.getKey(), Object.class, into, depth + 1);
-            write(each.getValue(), Object.class, into, depth + 1);
+        BiConsumer<Map.Entry<?, ?>, Fields> pair = (entry, into) -> {
+            write(entry.getKey(), Object.class, into, depth + 1);
+            write(entry.getValue(), Object.class, into, depth + 1);
         };
         if (map instanceof SortedMap || map instanceof LinkedHashMap) {
             tagged(MAP, to).varint(map.size());
-            for (Map.Entry<?, ?> each : map.entrySet()) pair.accept(each, to);
+            for (Map.Entry<?, ?> entry : map.entrySet()) pair.accept(entry, to);
         } else unordered(MAP, map.entrySet(), pair, to);
     }
 
     // Unordered sets and maps iterate differently in each JVM, so sort the elements by their bytes.
     private static <T> void unordered(int tag, Set<T> set, BiConsumer<? super T, Fields> writer, Fields to) {
         List<byte[]> encoded = new ArrayList<>();
-        for (T each : set) {
-            Fields one = Fields.growingWriter();
-            writer.accept(each, one);
-            encoded.add(one.toByteArray());
+        for (T element : set) {
+            Fields out = Fields.growingWriter();
+            writer.accept(element, out);
+            encoded.add(out.toByteArray());
         }
         encoded.sort(Arrays::compareUnsigned);
         tagged(tag, to).varint(encoded.size());
         for (byte[] bytes : encoded) to.raw(bytes, bytes.length);
     }
 
-    private void made(Record value, Type declared, Fields to, int depth) {
+    private void writeRecord(Record value, Type declared, Fields to, int depth) {
         Class<?> type = value.getClass();
-        RecordComponent[] all = components.computeIfAbsent(type, ValueWriter::opened);
+        RecordComponent[] parts = components.computeIfAbsent(type, ValueWriter::accessibleComponents);
         if (declared == type) to.u8(RECORD);
         else tagged(NAMED_RECORD, to).string(type.getName(), 0, MAX_NAME);
-        to.varint(all.length);
-        for (RecordComponent each : all) {
-            to.string(each.getName(), 0, MAX_NAME);
-            if (each.isAnnotationPresent(Secret.class)) secret(get(each, value), to);
-            else write(get(each, value), each.getGenericType(), to, depth + 1);
+        to.varint(parts.length);
+        for (RecordComponent component : parts) {
+            to.string(component.getName(), 0, MAX_NAME);
+            if (component.isAnnotationPresent(Secret.class)) secret(get(component, value), to);
+            else write(get(component, value), component.getGenericType(), to, depth + 1);
         }
     }
 
-    private static RecordComponent[] opened(Class<?> type) {
-        RecordComponent[] all = type.getRecordComponents();
-        for (RecordComponent each : all)
-            if (!each.getAccessor().trySetAccessible())
-                throw new UnsupportedValueException(type.getName() + " is closed to other modules");
-        return all;
+    private static RecordComponent[] accessibleComponents(Class<?> type) {
+        RecordComponent[] declared = type.getRecordComponents();
+        for (RecordComponent component : declared)
+            if (!component.getAccessor().trySetAccessible())
+                throw new UnsupportedValueException(type.getName() + " is not accessible from this module");
+        return declared;
     }
 
     private static @Nullable Object get(RecordComponent component, Record from) {
         try {
             return component.getAccessor().invoke(from);
-        } catch (IllegalAccessException | InvocationTargetException closed) {
+        } catch (IllegalAccessException | InvocationTargetException e) {
             throw new UnsupportedValueException(
                     from.getClass().getName() + "." + component.getName() + " cannot be read");
         }
     }
 
     private static void secret(@Nullable Object key, Fields to) {
-        if (!(key instanceof byte[] bytes)) throw new UnsupportedValueException("a secret that is not bytes");
-        // The machine refuses a key of the wrong length, so only its length is kept.
+        if (!(key instanceof byte[] bytes)) throw new UnsupportedValueException("@Secret component is not a byte[]");
+        // The machine rejects a key of the wrong length, so only its length is kept.
         tagged(SECRET, to).varint(bytes.length);
         to.i64(bytes.length == KeyRing.KEY_BYTES ? KeyRing.fingerprint(bytes) : 0);
     }

@@ -3,13 +3,13 @@ package dev.grapevine.rpc;
 import dev.grapevine.core.Event;
 
 /**
- * A member calls this node. The application answers with {@link RpcCommand.Respond}. Calls of one member arrive in the
- * order in which it made them.
+ * An RPC request arrived. The application responds with {@link RpcCommand.Respond}. Requests from one member arrive in
+ * the order sent.
  *
- * @param generation the caller's generation
- * @param session the caller's session within that generation; 0 if this node calls itself
- * @param key whose owner the caller looks for; empty if it named this member
- * @param deadlineNanos when the caller stops waiting, nanoseconds since this node started
+ * @param generation the sender's generation
+ * @param session the sender's session within that generation; 0 for a request from this node itself
+ * @param key whose owner is addressed; empty if the request is addressed by member name
+ * @param deadlineNanos when the sender times out, on this node's monotonic clock
  */
 public record RequestReceived(
         String sender,

@@ -11,69 +11,69 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The frames between this node and one peer, in both directions. Small frames travel by datagram. If a frame is too
- * large for that, or a confirmation is late, all unconfirmed frames are sent again by stream, in order, and the next
- * ones follow there. The receiver skips repetitions.
+ * A reliable, ordered channel of frames to one peer. Small frames use UDP. If a frame is too large or an ack is
+ * overdue, all unacked frames are retransmitted in order over TCP (go-back-N), and later frames follow them there. The
+ * receiver drops duplicates.
  */
 final class RpcChannel {
-    /** What to do at a certain time. It must move or remove its own alarm. */
-    interface Due {
-        void run(ProtocolContext moment, List<Effect<RpcMessage>> effects);
+    /** A timer callback. It must reschedule or remove its own alarm. */
+    interface TimerTask {
+        void run(ProtocolContext context, List<Effect<RpcMessage>> effects);
     }
 
-    /** A frame that waits to be sent or confirmed. */
+    /** A frame that is unsent or unacked. */
     private static final class Frame {
-        final long number;
-        final long untilNanos;
+        final long sequence;
+        final long expiryNanos;
         Body body;
         int bytes;
         boolean sent;
         long sentNanos;
 
-        Frame(long number, Body body, int bytes, long untilNanos) {
-            this.number = number;
+        Frame(long sequence, Body body, int bytes, long expiryNanos) {
+            this.sequence = sequence;
             this.body = body;
             this.bytes = bytes;
-            this.untilNanos = untilNanos;
+            this.expiryNanos = expiryNanos;
         }
     }
 
-    // Most payload bytes on their way, except for a single larger frame. The node lets at most 4 MiB wait for one
-    // peer's stream, and a socket's buffer has room for the datagrams of a few peers.
-    private static final long STREAM_BYTES = 1 << 20;
-    private static final long DATAGRAM_BYTES = 32 << 10;
+    // Send windows: the maximum payload bytes in flight, except for a single larger frame. The node buffers at most 4
+    // MiB per peer's stream, and a socket's receive buffer holds the datagrams of a few peers.
+    private static final long TCP_WINDOW_BYTES = 1 << 20;
+    private static final long UDP_WINDOW_BYTES = 32 << 10;
 
-    private static final long CONFIRM_NANOS = 20_000_000;
-    private static final long LATE_NANOS = 250_000_000;
-    private static final long LEAST_DISTRUST_NANOS = 100_000_000;
-    private static final long MOST_DISTRUST_NANOS = 60_000_000_000L;
-    private static final long FIRST_PAUSE_NANOS = 20_000_000;
-    private static final long LONGEST_PAUSE_NANOS = 1_000_000_000;
+    private static final long ACK_DELAY_NANOS = 20_000_000;
+    private static final long ACK_TIMEOUT_NANOS = 250_000_000;
+    private static final long MIN_TCP_FALLBACK_NANOS = 100_000_000;
+    private static final long MAX_TCP_FALLBACK_NANOS = 60_000_000_000L;
+    private static final long MIN_BACKOFF_NANOS = 20_000_000;
+    private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
     final String peer;
     final Session session;
     Session peerSession;
     Address address;
-    long heldBytes; // payloads of waiting frames
+    long queuedBytes; // payloads of unsent and unacked frames
 
     private final String self;
-    private final DeadlineHeap<Due> timers;
-    private final Alarm<Due> alarm = new Alarm<>(this::flush);
+    private final DeadlineHeap<TimerTask> timers;
+    private final Alarm<TimerTask> alarm = new Alarm<>(this::flush);
     private final Deque<Frame> unsent = new ArrayDeque<>();
-    private final Deque<Frame> unconfirmed = new ArrayDeque<>();
-    private long lastNumber;
+    private final Deque<Frame> unacked = new ArrayDeque<>();
+    private long lastSequence;
     private long lastAccepted;
-    private long sentBytes;
+    private long inFlightBytes;
     private boolean byStream;
     private boolean peerByStream;
-    private long distrustNanos; // how long the stream replaces datagrams after a loss; doubles until one is confirmed
-    private long distrustUntilNanos;
-    private long confirmNanos = Long.MAX_VALUE; // when to confirm, unless another frame does it before
-    private long pauseNanos;
-    private long pausedUntilNanos;
+    private long tcpFallbackNanos; // how long TCP replaces UDP after a loss; doubles until a UDP frame is acked
+    private long tcpFallbackUntilNanos;
+    private long ackDueNanos = Long.MAX_VALUE; // deadline of the delayed ack, unless a frame piggybacks it first
+    private long backoffNanos;
+    private long backoffUntilNanos;
 
     RpcChannel(
-            String self, Session session, String peer, Session peerSession, Address address, DeadlineHeap<Due> timers) {
+            String self, Session session, String peer, Session peerSession, Address address, DeadlineHeap<TimerTask> timers) {
         this.self = self;
         this.session = session;
         this.peer = peer;
@@ -84,127 +84,127 @@ final class RpcChannel {
 
     // ---- sending
 
-    /** @param untilNanos when nobody needs the payload any more */
-    void add(Body body, int bytes, long untilNanos) {
-        unsent.add(new Frame(++lastNumber, body, bytes, untilNanos));
-        heldBytes += bytes;
+    /** Queues a frame. Its payload is dropped at {@code expiryNanos}. */
+    void add(Body body, int bytes, long expiryNanos) {
+        unsent.add(new Frame(++lastSequence, body, bytes, expiryNanos));
+        queuedBytes += bytes;
     }
 
-    /** Removes payloads that nobody needs any more. The peer still expects the frames. */
-    void clean(boolean callsHaveEnded, long nowNanos) {
-        for (Frame frame : unconfirmed) clean(frame, callsHaveEnded, nowNanos);
-        for (Frame frame : unsent) clean(frame, callsHaveEnded, nowNanos);
+    /** Drops expired payloads. The empty frames stay, because the peer expects every sequence number. */
+    void dropExpired(boolean dropRequests, long nowNanos) {
+        for (Frame frame : unacked) dropExpired(frame, dropRequests, nowNanos);
+        for (Frame frame : unsent) dropExpired(frame, dropRequests, nowNanos);
     }
 
-    private void clean(Frame frame, boolean callsHaveEnded, long nowNanos) {
-        if (frame.untilNanos <= nowNanos || callsHaveEnded && frame.body instanceof Body.Request) empty(frame);
+    private void dropExpired(Frame frame, boolean dropRequests, long nowNanos) {
+        if (frame.expiryNanos <= nowNanos || dropRequests && frame.body instanceof Body.Request) releasePayload(frame);
     }
 
-    private void empty(Frame frame) {
-        if (frame.sent) sentBytes -= frame.bytes;
-        heldBytes -= frame.bytes;
+    private void releasePayload(Frame frame) {
+        if (frame.sent) inFlightBytes -= frame.bytes;
+        queuedBytes -= frame.bytes;
         frame.bytes = 0;
         frame.body = new Body.Empty();
     }
 
-    /** Sends as many frames as the window allows, and a confirmation if one is due. */
-    void flush(ProtocolContext moment, List<Effect<RpcMessage>> effects) {
-        long now = moment.nowNanos();
-        if (unconfirmed.isEmpty()) {
-            byStream = now < distrustUntilNanos;
-        } else if (!byStream && now - unconfirmed.element().sentNanos >= LATE_NANOS) {
-            distrustNanos = Math.clamp(2 * distrustNanos, LEAST_DISTRUST_NANOS, MOST_DISTRUST_NANOS);
-            distrustUntilNanos = now + distrustNanos;
-            repeat();
+    /** Sends as many frames as the window allows, and an ack if one is due. */
+    void flush(ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        long now = context.nowNanos();
+        if (unacked.isEmpty()) {
+            byStream = now < tcpFallbackUntilNanos;
+        } else if (!byStream && now - unacked.element().sentNanos >= ACK_TIMEOUT_NANOS) {
+            tcpFallbackNanos = Math.clamp(2 * tcpFallbackNanos, MIN_TCP_FALLBACK_NANOS, MAX_TCP_FALLBACK_NANOS);
+            tcpFallbackUntilNanos = now + tcpFallbackNanos;
+            retransmitOverTcp();
         }
-        while (!unsent.isEmpty() && now >= pausedUntilNanos) {
+        while (!unsent.isEmpty() && now >= backoffUntilNanos) {
             Frame next = unsent.element();
-            if (next.untilNanos <= now) empty(next);
-            if (byStream && sentBytes > 0 && sentBytes + next.bytes > STREAM_BYTES) break;
-            RpcMessage message = message(next.number, next.body, byStream);
+            if (next.expiryNanos <= now) releasePayload(next);
+            if (byStream && inFlightBytes > 0 && inFlightBytes + next.bytes > TCP_WINDOW_BYTES) break;
+            RpcMessage message = message(next.sequence, next.body, byStream);
             if (!byStream
-                    && (message.sizeBytes() > moment.maxDatagramBytes() || sentBytes + next.bytes > DATAGRAM_BYTES)) {
-                repeat();
+                    && (message.sizeBytes() > context.maxDatagramBytes() || inFlightBytes + next.bytes > UDP_WINDOW_BYTES)) {
+                retransmitOverTcp();
                 continue;
             }
-            unconfirmed.add(unsent.remove());
+            unacked.add(unsent.remove());
             next.sent = true;
             next.sentNanos = now;
-            sentBytes += next.bytes;
-            confirmNanos = Long.MAX_VALUE;
+            inFlightBytes += next.bytes;
+            ackDueNanos = Long.MAX_VALUE;
             send(message, effects);
         }
-        if (now >= confirmNanos) confirm(effects);
-        long due = confirmNanos;
-        if (!unsent.isEmpty() && pausedUntilNanos > now) due = Math.min(due, pausedUntilNanos);
-        if (!byStream && !unconfirmed.isEmpty()) due = Math.min(due, unconfirmed.element().sentNanos + LATE_NANOS);
-        // An alarm that is too early costs less than moving it for every frame.
+        if (now >= ackDueNanos) sendAck(effects);
+        long due = ackDueNanos;
+        if (!unsent.isEmpty() && backoffUntilNanos > now) due = Math.min(due, backoffUntilNanos);
+        if (!byStream && !unacked.isEmpty()) due = Math.min(due, unacked.element().sentNanos + ACK_TIMEOUT_NANOS);
+        // An early alarm is cheaper than rescheduling for every frame.
         if (due < alarm.atNanos() || alarm.atNanos() <= now) timers.set(alarm, due);
     }
 
-    /** Sends a frame that only confirms, and names this node's session. */
-    void confirm(List<Effect<RpcMessage>> effects) {
-        confirmNanos = Long.MAX_VALUE;
+    /** Sends a bare ack, which also carries this node's session. */
+    void sendAck(List<Effect<RpcMessage>> effects) {
+        ackDueNanos = Long.MAX_VALUE;
         send(message(0, new Body.Empty(), peerByStream), effects);
     }
 
-    private RpcMessage message(long number, Body body, boolean byStream) {
-        return new RpcMessage(self, session, peerSession, byStream, number, lastAccepted, body);
+    private RpcMessage message(long sequence, Body body, boolean byStream) {
+        return new RpcMessage(self, session, peerSession, byStream, sequence, lastAccepted, body);
     }
 
     private void send(RpcMessage message, List<Effect<RpcMessage>> effects) {
         effects.add(new Effect.Send<>(address, message, message.byStream()));
     }
 
-    /** Queues all unconfirmed frames again, for the stream. */
-    private void repeat() {
-        while (!unconfirmed.isEmpty()) {
-            Frame frame = unconfirmed.removeLast();
+    /** Requeues all unacked frames for retransmission over TCP. */
+    private void retransmitOverTcp() {
+        while (!unacked.isEmpty()) {
+            Frame frame = unacked.removeLast();
             frame.sent = false;
             unsent.addFirst(frame);
         }
-        sentBytes = 0;
+        inFlightBytes = 0;
         byStream = true;
     }
 
     /**
-     * The stream broke.
+     * Handles a stream failure.
      *
-     * @param again whether to try again after a pause, or only after {@link #resume}
+     * @param retry whether to retry with backoff, or only after {@link #resume}
      */
-    void broke(boolean again, long nowNanos) {
-        if (!byStream || unsent.isEmpty() && unconfirmed.isEmpty()) return;
-        repeat();
-        pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
-        pausedUntilNanos = again ? nowNanos + pauseNanos : Long.MAX_VALUE;
+    void onStreamFailed(boolean retry, long nowNanos) {
+        if (!byStream || unsent.isEmpty() && unacked.isEmpty()) return;
+        retransmitOverTcp();
+        backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+        backoffUntilNanos = retry ? nowNanos + backoffNanos : Long.MAX_VALUE;
     }
 
-    /** Sends nothing more. */
+    /** Stops sending. */
     void close() {
         timers.remove(alarm);
     }
 
-    /** The peer is reachable again. */
+    /** Resumes sending, because the peer is reachable again. */
     void resume() {
-        pausedUntilNanos = 0;
+        backoffUntilNanos = 0;
     }
 
     // ---- receiving
 
-    /** The peer has all frames up to this number. */
-    void confirmed(long number) {
-        pauseNanos = 0;
-        if (!byStream && !unconfirmed.isEmpty() && unconfirmed.element().number <= number) distrustNanos = 0;
-        while (!unconfirmed.isEmpty() && unconfirmed.element().number <= number) empty(unconfirmed.remove());
+    /** Handles a cumulative ack. */
+    void onAck(long sequence) {
+        backoffNanos = 0;
+        if (!byStream && !unacked.isEmpty() && unacked.element().sequence <= sequence) tcpFallbackNanos = 0;
+        while (!unacked.isEmpty() && unacked.element().sequence <= sequence) releasePayload(unacked.remove());
     }
 
     /**
-     * Whether this is the peer's next frame. Earlier ones are repetitions; later ones will be sent again after the
-     * missing ones.
+     * Returns whether this is the next frame in sequence. Earlier ones are duplicates; later ones will be retransmitted
+     * after the gap.
      */
     boolean accept(RpcMessage message, long nowNanos) {
         peerByStream = message.byStream();
-        confirmNanos = Math.min(confirmNanos, nowNanos + CONFIRM_NANOS);
+        ackDueNanos = Math.min(ackDueNanos, nowNanos + ACK_DELAY_NANOS);
         if (message.sequence() != lastAccepted + 1) return false;
         lastAccepted++;
         return true;

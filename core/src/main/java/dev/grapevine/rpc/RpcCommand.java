@@ -2,29 +2,26 @@ package dev.grapevine.rpc;
 
 import dev.grapevine.core.Command;
 
-/** The application's commands about calls. */
+/** The application's RPC commands. */
 public sealed interface RpcCommand extends Command {
     /**
-     * Calls a member. Answered with {@link RpcProtocol.Result}, also if the call fails; refused if the member is unknown, the
-     * call exceeds a limit, or too much waits for that member.
+     * Sends a request to a member. Completes with {@link RpcProtocol.Result}, even if the request fails. Rejected if
+     * the member is unknown, a limit is exceeded, or the member's send queue is full.
      *
      * @param handler 1 to {@value RpcMessage#MAX_HANDLER_BYTES} bytes of UTF-8
-     * @param key the key whose owner is called, up to {@value RpcMessage#MAX_KEY_BYTES} bytes of UTF-8; empty if none
+     * @param key the key whose owner is addressed, up to {@value RpcMessage#MAX_KEY_BYTES} bytes of UTF-8; empty if
+     *     none
      * @param payload up to 16 MiB
-     * @param timeoutNanos more than 0, up to an hour
+     * @param timeoutNanos positive, up to an hour
      */
     record Request(String member, String handler, String key, byte[] payload, long timeoutNanos)
             implements RpcCommand {}
 
-    /**
-     * Adds or removes a handler. Calls for unknown handlers fail with {@link RpcStatus#NO_HANDLER}.
-     *
-     * @param registered false to remove the handler
-     */
+    /** Registers or unregisters a handler. Requests for unknown handlers fail with {@link RpcStatus#NO_HANDLER}. */
     record SetHandler(String handler, boolean registered) implements RpcCommand {}
 
     /**
-     * Answers a {@link RequestReceived}, once. Refused if it is too late.
+     * Responds to a {@link RequestReceived}, at most once. Rejected after the deadline.
      *
      * @param status {@link RpcStatus#OK}, {@link RpcStatus#FAILED}, {@link RpcStatus#BUSY} or {@link
      *     RpcStatus#NOT_OWNER}

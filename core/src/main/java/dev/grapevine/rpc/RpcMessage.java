@@ -8,19 +8,19 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A frame between two members. Each member numbers its frames to the other and confirms the frames it receives. So a
- * frame counts once, even if the stream that carried it broke.
+ * An RPC frame. Frames carry sequence numbers and cumulative acks, so each is processed once even if it is
+ * retransmitted after a stream failure.
  *
  * @param from the sender's name
- * @param session the sender's, in which {@code number} counts
- * @param to the receiver's, in which {@code taken} counts
- * @param byStream whether the frame travels by stream; then its confirmation does so too
- * @param sequence of this frame, from 1; 0 if it only confirms
- * @param ack the largest number that the sender received from the receiver
+ * @param session the sender's session, which scopes {@code sequence}
+ * @param to the receiver's session, which scopes {@code ack}
+ * @param byStream whether the frame travels over TCP; if so, its ack does too
+ * @param sequence of this frame, from 1; 0 for a bare ack
+ * @param ack the highest sequence that the sender has accepted from the receiver
  */
 public record RpcMessage(String from, Session session, Session to, boolean byStream, long sequence, long ack, Body body)
         implements Encodable {
-    /** Most bytes of the payload of a call or an answer. */
+    /** Maximum payload size of a request or response. */
     public static final int MAX_PAYLOAD_BYTES = 16 << 20;
 
     /** Most bytes of a handler's name in UTF-8. */
@@ -33,16 +33,18 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
 
     /** The contents of a frame. */
     public sealed interface Body {
-        /** Only confirms, or replaces contents that nobody needs any more. */
+        /** A bare ack, or the placeholder for an expired body. */
         record Empty() implements Body {}
 
         /**
-         * @param key whose owner is called; empty if the caller named the member
-         * @param timeoutMillis the caller's remaining time
+         * A request.
+         *
+         * @param key whose owner is addressed; empty if the request is addressed by member name
+         * @param timeoutMillis time until the caller's deadline
          */
         record Request(long id, String handler, String key, int timeoutMillis, byte[] payload) implements Body {}
 
-        /** @param status one that the called member decides */
+        /** A response; {@code status} is one of those that the callee can decide. */
         record Response(long id, RpcStatus status, byte[] payload) implements Body {}
     }
 
@@ -61,13 +63,13 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
         boolean stream = f.flag(byStream);
         long frameSequence = f.varint(sequence);
         long acked = f.varint(ack);
-        Body visitedBody = visitFields(f.typeTag(body, BODIES), f);
+        Body visitedBody = visitBody(f.typeTag(body, BODIES), f);
         return f.isReading()
                 ? new RpcMessage(sender, senderSession, receiverSession, stream, frameSequence, acked, visitedBody)
                 : this;
     }
 
-    private static Body visitFields(Body body, Fields f) {
+    private static Body visitBody(Body body, Fields f) {
         return switch (body) {
             case Body.Empty empty -> empty;
             case Body.Request(long id, String handler, String key, int timeoutMillis, byte[] payload) ->

@@ -10,7 +10,7 @@ import dev.grapevine.membership.MembershipEvent.Kind;
 import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
-import dev.grapevine.rpc.RpcChannel.Due;
+import dev.grapevine.rpc.RpcChannel.TimerTask;
 import dev.grapevine.rpc.RpcMessage.Body;
 import dev.grapevine.wire.Wire;
 import java.util.HashSet;
@@ -21,43 +21,43 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a single member and returns its answer. Calls between two members arrive once and in order, and each ends with
- * one {@link RpcStatus}. If a member restarts after a call was made, its new process never gets the call.
+ * Request-response RPC between members. Requests between two members are delivered at most once and in order, and each
+ * ends with exactly one {@link RpcStatus}. A request is never delivered to a process that started after it was sent.
  */
 public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /**
-     * The end of a call.
+     * The result of a request.
      *
-     * @param payload the answer, or the message of a handler that failed
+     * @param payload the response, or the error message of a failed handler
      */
     public record Result(RpcStatus status, byte[] payload) {}
 
-    /** A call that this node made. */
-    private record Open(long command, String member, Alarm<Due> timeout) {}
+    /** An outgoing request that awaits its response. */
+    private record OutgoingRequest(long command, String member, Alarm<TimerTask> timeout) {}
 
-    private record Key(String caller, Session session, long id) {}
+    private record Key(String sender, Session session, long id) {}
 
-    /** A call to this node without an answer. */
-    private record Asked(int bytes, long deadlineNanos) {}
+    /** An incoming request that the application has not responded to yet. */
+    private record IncomingRequest(int bytes, long deadlineNanos) {}
 
-    private static final long MAX_HELD_BYTES = 64 << 20; // waiting for one peer; and the same of all unanswered calls
-    private static final byte[] NO_ROOM =
-            "the answer is dropped, since 128 MiB wait for the caller: ask for less at a time".getBytes(UTF_8);
-    private static final int MAX_UNANSWERED = 4096;
+    private static final long MAX_QUEUED_BYTES = 64 << 20; // per peer's send queue, and for all pending incoming requests together
+    private static final byte[] RESPONSE_DROPPED =
+            "response dropped: 128 MiB are already queued for the caller".getBytes(UTF_8);
+    private static final int MAX_INCOMING = 4096;
     private static final long MAX_TIMEOUT_NANOS = 3_600_000_000_000L;
     private static final long SWEEP_NANOS = 1_000_000_000;
-    private static final int MAX_STRANGERS = 64;
-    private static final byte[] NOTHING = new byte[0];
+    private static final int MAX_UNKNOWN_PEERS = 64;
+    private static final byte[] NO_BYTES = new byte[0];
 
-    private final DeadlineHeap<Due> timers = new DeadlineHeap<>();
-    private final Alarm<Due> sweep = new Alarm<>((moment, effects) -> sweep(moment.nowNanos()));
-    private final Map<String, RpcChannel> links = new LinkedHashMap<>();
-    private final Map<Long, Open> open = new LinkedHashMap<>();
-    private final Map<Key, Asked> asked = new LinkedHashMap<>();
+    private final DeadlineHeap<TimerTask> timers = new DeadlineHeap<>();
+    private final Alarm<TimerTask> sweep = new Alarm<>((context, effects) -> sweep(context.nowNanos()));
+    private final Map<String, RpcChannel> channels = new LinkedHashMap<>();
+    private final Map<Long, OutgoingRequest> outgoing = new LinkedHashMap<>();
+    private final Map<Key, IncomingRequest> incoming = new LinkedHashMap<>();
     private final Set<String> handlers = new HashSet<>(); // only looked up, never iterated
-    private long lastCall;
+    private long lastRequestId;
     private long sessions;
-    private long askedBytes;
+    private long incomingBytes;
 
     @Override
     public long nextDeadlineNanos() {
@@ -65,266 +65,266 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     }
 
     @Override
-    public void handle(Input<RpcMessage, RpcCommand> input, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
+    public void handle(Input<RpcMessage, RpcCommand> input, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         switch (input) {
-            case Input.CommandReceived(long id, RpcCommand.Request call) -> call(id, call, moment, effects);
+            case Input.CommandReceived(long id, RpcCommand.Request request) -> sendRequest(id, request, context, effects);
             case Input.CommandReceived(
                     long id,
-                    RpcCommand.Respond(RequestReceived call, RpcStatus status, byte[] payload)) -> {
-                reply(call, status, payload, moment, effects);
+                    RpcCommand.Respond(RequestReceived request, RpcStatus status, byte[] payload)) -> {
+                respond(request, status, payload, context, effects);
                 effects.add(new Effect.Complete<>(id));
             }
-            case Input.CommandReceived(long id, RpcCommand.SetHandler(String handler, boolean there)) -> {
+            case Input.CommandReceived(long id, RpcCommand.SetHandler(String handler, boolean registered)) -> {
                 checkHandler(handler);
-                if (there) handlers.add(handler);
+                if (registered) handlers.add(handler);
                 else handlers.remove(handler);
                 effects.add(new Effect.Complete<>(id));
             }
-            case Input.Received(Address from, RpcMessage message) -> received(from, message, moment, effects);
-            case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change, moment, effects);
-            case Input.StreamFailed(Address peer) -> broken(peer, moment, effects);
+            case Input.Received(Address from, RpcMessage message) -> onMessage(from, message, context, effects);
+            case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change, context, effects);
+            case Input.StreamFailed(Address peer) -> onStreamFailed(peer, context, effects);
             default -> {}
         }
-        for (Due due; (due = timers.peekDue(moment.nowNanos())) != null; ) due.run(moment, effects);
+        for (TimerTask due; (due = timers.peekDue(context.nowNanos())) != null; ) due.run(context, effects);
     }
 
     private void sweep(long nowNanos) {
-        for (RpcChannel link : links.values()) link.clean(false, nowNanos);
-        asked.values().removeIf(call -> {
-            if (call.deadlineNanos() > nowNanos) return false;
-            askedBytes -= call.bytes();
+        for (RpcChannel channel : channels.values()) channel.dropExpired(false, nowNanos);
+        incoming.values().removeIf(request -> {
+            if (request.deadlineNanos() > nowNanos) return false;
+            incomingBytes -= request.bytes();
             return true;
         });
-        boolean again = !asked.isEmpty() || links.values().stream().anyMatch(link -> link.heldBytes > 0);
-        timers.set(sweep, again ? nowNanos + SWEEP_NANOS : Long.MAX_VALUE);
+        boolean busy = !incoming.isEmpty() || channels.values().stream().anyMatch(channel -> channel.queuedBytes > 0);
+        timers.set(sweep, busy ? nowNanos + SWEEP_NANOS : Long.MAX_VALUE);
     }
 
-    private void sweepSoon(long nowNanos) {
+    private void scheduleSweep(long nowNanos) {
         if (sweep.atNanos() == Long.MAX_VALUE) timers.set(sweep, nowNanos + SWEEP_NANOS);
     }
 
-    // ---- outgoing calls
+    // ---- outgoing requests
 
-    private void call(long command, RpcCommand.Request call, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
-        checkPayload("a call", call.payload());
-        checkHandler(call.handler());
-        if (Wire.utf8Size(call.key()) > RpcMessage.MAX_KEY_BYTES)
-            throw new IllegalArgumentException("a key has up to " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8, not "
-                    + Wire.utf8Size(call.key()));
-        if (call.timeoutNanos() <= 0 || call.timeoutNanos() > MAX_TIMEOUT_NANOS)
+    private void sendRequest(long command, RpcCommand.Request request, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        checkPayload("request", request.payload());
+        checkHandler(request.handler());
+        if (Wire.utf8Size(request.key()) > RpcMessage.MAX_KEY_BYTES)
+            throw new IllegalArgumentException("key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: "
+                    + Wire.utf8Size(request.key()));
+        if (request.timeoutNanos() <= 0 || request.timeoutNanos() > MAX_TIMEOUT_NANOS)
             throw new IllegalArgumentException(
-                    "a call waits for more than 0 and up to an hour, not " + call.timeoutNanos() / 1_000_000 + " ms");
-        Member member = moment.member(call.member());
-        if (member == null) throw new IllegalArgumentException("no member is called " + call.member());
+                    "request timeout must be positive and at most 1 hour: " + request.timeoutNanos() / 1_000_000 + " ms");
+        Member member = context.member(request.member());
+        if (member == null) throw new IllegalArgumentException("unknown member: " + request.member());
         if (!member.isLive()) {
-            effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NOTHING)));
+            effects.add(new Effect.Complete<>(command, new Result(RpcStatus.MEMBER_GONE, NO_BYTES)));
             return;
         }
-        boolean toSelf = member.name().equals(moment.self().name());
-        RpcChannel link = toSelf ? null : links.get(member.name());
-        if (!toSelf && (link == null || link.peerSession.generation() < member.generation()))
-            link = begin(member.name(), new Session(member.generation(), 0), member.address(), moment, effects);
-        if (link != null && link.heldBytes + call.payload().length > MAX_HELD_BYTES)
+        boolean toSelf = member.name().equals(context.self().name());
+        RpcChannel channel = toSelf ? null : channels.get(member.name());
+        if (!toSelf && (channel == null || channel.peerSession.generation() < member.generation()))
+            channel = openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
+        if (channel != null && channel.queuedBytes + request.payload().length > MAX_QUEUED_BYTES)
             throw new IllegalArgumentException(
-                    "64 MiB wait for " + link.peer + ": call again when some calls have ended");
-        long id = ++lastCall;
-        long untilNanos = moment.nowNanos() + call.timeoutNanos();
-        Alarm<Due> timeout = new Alarm<>((then, ends) -> end(id, RpcStatus.TIMED_OUT, NOTHING, ends));
-        open.put(id, new Open(command, member.name(), timeout));
-        timers.set(timeout, untilNanos);
-        int millis = (int) Math.max(1, call.timeoutNanos() / 1_000_000);
-        Body.Request body = new Body.Request(id, call.handler(), call.key(), millis, call.payload());
-        if (link == null) {
-            onCall(null, new Key(member.name(), new Session(member.generation(), 0), id), body, moment, effects);
+                    "send queue for " + channel.peer + " is full (64 MiB); retry later");
+        long id = ++lastRequestId;
+        long deadlineNanos = context.nowNanos() + request.timeoutNanos();
+        Alarm<TimerTask> timeout = new Alarm<>((laterContext, laterEffects) -> complete(id, RpcStatus.TIMED_OUT, NO_BYTES, laterEffects));
+        outgoing.put(id, new OutgoingRequest(command, member.name(), timeout));
+        timers.set(timeout, deadlineNanos);
+        int millis = (int) Math.max(1, request.timeoutNanos() / 1_000_000);
+        Body.Request body = new Body.Request(id, request.handler(), request.key(), millis, request.payload());
+        if (channel == null) {
+            onRequest(null, new Key(member.name(), new Session(member.generation(), 0), id), body, context, effects);
             return;
         }
-        add(link, body, call.payload().length, untilNanos, moment, effects);
+        enqueue(channel, body, request.payload().length, deadlineNanos, context, effects);
     }
 
-    /** Throws an {@link IllegalArgumentException} if no handler can have this name. */
+    /** Throws {@link IllegalArgumentException} if this is not a valid handler name. */
     public static void checkHandler(String name) {
         int bytes = Wire.utf8Size(name);
         if (bytes < 1 || bytes > RpcMessage.MAX_HANDLER_BYTES)
             throw new IllegalArgumentException(
-                    "a handler's name has 1 to " + RpcMessage.MAX_HANDLER_BYTES + " bytes of UTF-8, not " + bytes);
+                    "handler name must be 1 to " + RpcMessage.MAX_HANDLER_BYTES + " bytes of UTF-8: " + bytes);
     }
 
     /**
-     * Throws an {@link IllegalArgumentException} if the payload is too large.
+     * Throws {@link IllegalArgumentException} if the payload is too large.
      *
-     * @param what {@code a call} or {@code an answer}
+     * @param kind {@code request} or {@code response}, for the error message
      */
-    public static void checkPayload(String what, byte[] payload) {
+    public static void checkPayload(String kind, byte[] payload) {
         if (payload.length > RpcMessage.MAX_PAYLOAD_BYTES)
-            throw new IllegalArgumentException(what + " of " + payload.length + " bytes is refused: the limit is "
+            throw new IllegalArgumentException(kind + " payload is " + payload.length + " bytes, the limit is "
                     + RpcMessage.MAX_PAYLOAD_BYTES + " bytes");
     }
 
-    private void end(long call, RpcStatus status, byte[] payload, List<Effect<RpcMessage>> effects) {
-        Open ended = open.remove(call);
+    private void complete(long id, RpcStatus status, byte[] payload, List<Effect<RpcMessage>> effects) {
+        OutgoingRequest ended = outgoing.remove(id);
         if (ended == null) return;
         timers.remove(ended.timeout());
         effects.add(new Effect.Complete<>(ended.command(), new Result(status, payload)));
     }
 
-    private void endAll(RpcChannel link, RpcStatus status, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
-        link.clean(true, moment.nowNanos());
-        for (Map.Entry<Long, Open> each : List.copyOf(open.entrySet()))
-            if (each.getValue().member().equals(link.peer)) end(each.getKey(), status, NOTHING, effects);
+    private void failAll(RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        channel.dropExpired(true, context.nowNanos());
+        for (Map.Entry<Long, OutgoingRequest> entry : List.copyOf(outgoing.entrySet()))
+            if (entry.getValue().member().equals(channel.peer)) complete(entry.getKey(), status, NO_BYTES, effects);
     }
 
-    // ---- incoming calls
+    // ---- incoming requests
 
-    private void onCall(
-            @Nullable RpcChannel link,
+    private void onRequest(
+            @Nullable RpcChannel channel,
             Key key,
-            Body.Request call,
-            ProtocolContext moment,
+            Body.Request request,
+            ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        int bytes = call.payload().length;
-        RpcStatus refusal = null;
-        if (!handlers.contains(call.handler())) refusal = RpcStatus.NO_HANDLER;
-        else if (asked.size() >= MAX_UNANSWERED || askedBytes + bytes > MAX_HELD_BYTES) refusal = RpcStatus.BUSY;
-        long deadlineNanos = moment.nowNanos() + call.timeoutMillis() * 1_000_000L;
-        if (refusal != null) {
-            if (link == null) end(key.id(), refusal, NOTHING, effects);
-            else link.add(new Body.Response(key.id(), refusal, NOTHING), 0, deadlineNanos);
+        int bytes = request.payload().length;
+        RpcStatus rejection = null;
+        if (!handlers.contains(request.handler())) rejection = RpcStatus.NO_HANDLER;
+        else if (incoming.size() >= MAX_INCOMING || incomingBytes + bytes > MAX_QUEUED_BYTES) rejection = RpcStatus.BUSY;
+        long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
+        if (rejection != null) {
+            if (channel == null) complete(key.id(), rejection, NO_BYTES, effects);
+            else channel.add(new Body.Response(key.id(), rejection, NO_BYTES), 0, deadlineNanos);
             return;
         }
-        asked.put(key, new Asked(bytes, deadlineNanos));
-        askedBytes += bytes;
-        sweepSoon(moment.nowNanos());
+        incoming.put(key, new IncomingRequest(bytes, deadlineNanos));
+        incomingBytes += bytes;
+        scheduleSweep(context.nowNanos());
         effects.add(new Effect.Publish<>(new RequestReceived(
-                key.caller(),
+                key.sender(),
                 key.session().generation(),
                 key.session().number(),
                 key.id(),
-                call.handler(),
-                call.key(),
-                call.payload(),
+                request.handler(),
+                request.key(),
+                request.payload(),
                 deadlineNanos)));
     }
 
-    private void reply(
-            RequestReceived call,
+    private void respond(
+            RequestReceived request,
             RpcStatus status,
             byte[] payload,
-            ProtocolContext moment,
+            ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        checkPayload("an answer", payload);
-        Session session = new Session(call.generation(), call.session());
-        Asked known = asked.remove(new Key(call.sender(), session, call.id()));
-        if (known != null) askedBytes -= known.bytes();
-        if (moment.nowNanos() >= call.deadlineNanos())
-            throw new IllegalArgumentException("the answer is too late: " + call.sender() + " has stopped waiting");
-        if (known == null) throw new IllegalArgumentException("the call of " + call.sender() + " was answered");
-        if (call.session() == 0) {
-            end(call.id(), status, payload, effects);
+        checkPayload("response", payload);
+        Session session = new Session(request.generation(), request.session());
+        IncomingRequest pending = incoming.remove(new Key(request.sender(), session, request.id()));
+        if (pending != null) incomingBytes -= pending.bytes();
+        if (context.nowNanos() >= request.deadlineNanos())
+            throw new IllegalArgumentException("response is too late: the request from " + request.sender() + " has timed out");
+        if (pending == null) throw new IllegalArgumentException("already responded to the request from " + request.sender());
+        if (request.session() == 0) {
+            complete(request.id(), status, payload, effects);
             return;
         }
-        RpcChannel link = links.get(call.sender());
-        if (link == null || !link.peerSession.equals(session)) return; // the caller has gone
-        boolean fits = link.heldBytes + payload.length <= 2 * MAX_HELD_BYTES; // so that calls leave room for answers
-        Body.Response body = new Body.Response(call.id(), fits ? status : RpcStatus.FAILED, fits ? payload : NO_ROOM);
-        add(link, body, fits ? payload.length : 0, known.deadlineNanos(), moment, effects);
+        RpcChannel channel = channels.get(request.sender());
+        if (channel == null || !channel.peerSession.equals(session)) return; // the caller is gone
+        boolean fits = channel.queuedBytes + payload.length <= 2 * MAX_QUEUED_BYTES; // twice the limit, so that queued requests leave room for responses
+        Body.Response body = new Body.Response(request.id(), fits ? status : RpcStatus.FAILED, fits ? payload : RESPONSE_DROPPED);
+        enqueue(channel, body, fits ? payload.length : 0, pending.deadlineNanos(), context, effects);
     }
 
-    // ---- links
+    // ---- channels
 
-    private void add(
-            RpcChannel link,
+    private void enqueue(
+            RpcChannel channel,
             Body body,
             int bytes,
-            long untilNanos,
-            ProtocolContext moment,
+            long deadlineNanos,
+            ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        link.add(body, bytes, untilNanos);
-        sweepSoon(moment.nowNanos());
-        link.flush(moment, effects);
+        channel.add(body, bytes, deadlineNanos);
+        scheduleSweep(context.nowNanos());
+        channel.flush(context, effects);
     }
 
-    private RpcChannel begin(
+    private RpcChannel openChannel(
             String peer,
             Session peerSession,
             Address address,
-            ProtocolContext moment,
+            ProtocolContext context,
             List<Effect<RpcMessage>> effects) {
-        RpcChannel before = links.get(peer);
-        if (before != null) {
-            boolean restarted = before.peerSession.generation() != peerSession.generation();
-            remove(before, restarted ? RpcStatus.RESTARTED : RpcStatus.MEMBER_GONE, moment, effects);
+        RpcChannel previous = channels.get(peer);
+        if (previous != null) {
+            boolean restarted = previous.peerSession.generation() != peerSession.generation();
+            remove(previous, restarted ? RpcStatus.RESTARTED : RpcStatus.MEMBER_GONE, context, effects);
         }
-        Member self = moment.self();
+        Member self = context.self();
         Session session = new Session(self.generation(), ++sessions);
-        RpcChannel link = new RpcChannel(self.name(), session, peer, peerSession, address, timers);
-        links.put(peer, link);
-        return link;
+        RpcChannel channel = new RpcChannel(self.name(), session, peer, peerSession, address, timers);
+        channels.put(peer, channel);
+        return channel;
     }
 
-    private void remove(RpcChannel link, RpcStatus status, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
-        endAll(link, status, moment, effects);
-        link.close();
-        links.remove(link.peer);
+    private void remove(RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        failAll(channel, status, context, effects);
+        channel.close();
+        channels.remove(channel.peer);
     }
 
-    private void received(Address from, RpcMessage message, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
+    private void onMessage(Address from, RpcMessage message, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         String peer = message.from();
-        Session theirs = message.session();
-        Member member = moment.member(peer);
-        if (theirs.number() == 0 || peer.equals(moment.self().name())) return;
+        Session remoteSession = message.session();
+        Member member = context.member(peer);
+        if (remoteSession.number() == 0 || peer.equals(context.self().name())) return;
         if (member == null
-                ? links.size() >= moment.liveMembers() + MAX_STRANGERS
-                : member.generation() > theirs.generation()) return;
-        RpcChannel link = links.get(peer);
-        if (link != null && theirs.compareTo(link.peerSession) < 0) return; // from an earlier session
-        if (link == null || !link.peerSession.matches(theirs)) link = begin(peer, theirs, from, moment, effects);
-        link.peerSession = theirs;
-        link.address = from;
-        if (!message.to().matches(link.session)) { // informs the peer of this node's new session
-            link.confirm(effects);
+                ? channels.size() >= context.liveMembers() + MAX_UNKNOWN_PEERS
+                : member.generation() > remoteSession.generation()) return;
+        RpcChannel channel = channels.get(peer);
+        if (channel != null && remoteSession.compareTo(channel.peerSession) < 0) return; // from an earlier session
+        if (channel == null || !channel.peerSession.matches(remoteSession)) channel = openChannel(peer, remoteSession, from, context, effects);
+        channel.peerSession = remoteSession;
+        channel.address = from;
+        if (!message.to().matches(channel.session)) { // tells the peer our new session
+            channel.sendAck(effects);
             return;
         }
-        if (message.to().number() > 0) link.confirmed(message.ack());
-        if (message.sequence() > 0 && link.accept(message, moment.nowNanos()))
-            onAccepted(link, message.body(), moment, effects);
-        link.flush(moment, effects);
+        if (message.to().number() > 0) channel.onAck(message.ack());
+        if (message.sequence() > 0 && channel.accept(message, context.nowNanos()))
+            onAccepted(channel, message.body(), context, effects);
+        channel.flush(context, effects);
     }
 
-    private void onAccepted(RpcChannel link, Body body, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
+    private void onAccepted(RpcChannel channel, Body body, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         switch (body) {
             case Body.Empty() -> {}
-            case Body.Request call ->
-                onCall(link, new Key(link.peer, link.peerSession, call.id()), call, moment, effects);
+            case Body.Request request ->
+                onRequest(channel, new Key(channel.peer, channel.peerSession, request.id()), request, context, effects);
             case Body.Response(long id, RpcStatus status, byte[] payload) -> {
-                Open call = open.get(id);
-                if (call != null && call.member().equals(link.peer)) end(id, status, payload, effects);
+                OutgoingRequest request = outgoing.get(id);
+                if (request != null && request.member().equals(channel.peer)) complete(id, status, payload, effects);
             }
         }
     }
 
-    private void broken(Address peer, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
-        for (RpcChannel link : links.values()) {
-            if (!link.address.equals(peer)) continue;
-            Member member = moment.member(link.peer);
-            link.broke(member == null || member.isLive(), moment.nowNanos());
-            link.flush(moment, effects);
+    private void onStreamFailed(Address peer, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+        for (RpcChannel channel : channels.values()) {
+            if (!channel.address.equals(peer)) continue;
+            Member member = context.member(channel.peer);
+            channel.onStreamFailed(member == null || member.isLive(), context.nowNanos());
+            channel.flush(context, effects);
         }
     }
 
-    private void onMemberChanged(MemberChanged change, ProtocolContext moment, List<Effect<RpcMessage>> effects) {
+    private void onMemberChanged(MemberChanged change, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         Member member = change.member();
-        RpcChannel link = links.get(member.name());
-        if (link == null) return;
+        RpcChannel channel = channels.get(member.name());
+        if (channel == null) return;
         if (change.kind() == Kind.REAPED) {
-            remove(link, RpcStatus.MEMBER_GONE, moment, effects);
-        } else if (member.generation() > link.peerSession.generation()) {
-            remove(link, RpcStatus.RESTARTED, moment, effects);
+            remove(channel, RpcStatus.MEMBER_GONE, context, effects);
+        } else if (member.generation() > channel.peerSession.generation()) {
+            remove(channel, RpcStatus.RESTARTED, context, effects);
         } else if (!member.isLive()) {
-            endAll(link, RpcStatus.MEMBER_GONE, moment, effects);
+            failAll(channel, RpcStatus.MEMBER_GONE, context, effects);
         } else {
-            link.address = member.address();
-            link.resume();
-            link.flush(moment, effects);
+            channel.address = member.address();
+            channel.resume();
+            channel.flush(context, effects);
         }
     }
 }

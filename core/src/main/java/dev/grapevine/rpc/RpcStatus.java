@@ -1,21 +1,21 @@
 package dev.grapevine.rpc;
 
-/** How a call ended. */
+/** How an RPC request ended. */
 public enum RpcStatus {
-    /** The member's handler answered. */
+    /** The handler responded. */
     OK,
     /** The member has no handler of that name. */
     NO_HANDLER,
-    /** The handler failed, or its answer had no room; the payload says which. */
+    /** The handler failed, or its response was dropped because the send queue was full; the payload says which. */
     FAILED,
-    /** Too many calls wait for their handlers at that member. */
+    /** The member has too many pending requests. */
     BUSY,
     /** The member does not own the key. */
     NOT_OWNER,
-    /** The member left or failed. It may have handled the call. */
+    /** The member left or failed. It may have handled the request. */
     MEMBER_GONE,
-    /** The member restarted, and its new process does not know the call. The old one may have handled it. */
+    /** The member restarted. Its old process may have handled the request; the new one will not. */
     RESTARTED,
-    /** No answer came in time. The member may have handled the call, or may still do so. */
+    /** No response arrived in time. The member may have handled the request, or may still do so. */
     TIMED_OUT
 }

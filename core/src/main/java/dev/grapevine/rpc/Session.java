@@ -4,10 +4,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.wire.Fields;
 
 /**
- * A session of one member with another, in which frames are numbered.
+ * One member's session with another; it scopes frame sequence numbers.
  *
  * @param generation the member's generation
- * @param number from 1 within that generation; 0 stands for the member's present or next session
+ * @param number from 1 within that generation; 0 matches the member's current or next session
  */
 public record Session(long generation, long number) implements Comparable<Session> {
     @Override
@@ -23,7 +23,7 @@ public record Session(long generation, long number) implements Comparable<Sessio
         return f.isReading() ? new Session(visitedGeneration, visitedNumber) : this;
     }
 
-    /** Whether a frame for {@code this} belongs to the session {@code actual}. */
+    /** Returns whether a frame addressed to this session belongs to {@code actual}. */
     boolean matches(Session actual) {
         return generation == actual.generation && (number == 0 || number == actual.number);
     }

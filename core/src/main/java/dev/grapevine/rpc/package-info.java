@@ -1,7 +1,4 @@
-/**
- * Calls from one member to another. Each arrives at most once and in order, and ends with an answer or the reason for
- * its failure.
- */
+/** Request-response RPC between members, with at-most-once, ordered delivery. */
 @NullMarked
 package dev.grapevine.rpc;
 

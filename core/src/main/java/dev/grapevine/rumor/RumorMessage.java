@@ -6,7 +6,7 @@ import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The messages of the rumor protocol. A source is one process of a node, which numbers its rumors from 1. */
+/** The rumor protocol's messages. A source is one process of a node and numbers its rumors from 1. */
 public sealed interface RumorMessage extends Encodable {
     /** Sequence numbers are {@code 1..2^62}. */
     long MAX_SEQUENCE = 1L << 62;
@@ -20,58 +20,57 @@ public sealed interface RumorMessage extends Encodable {
     /** Consecutive rumors of one source. */
     record Range(long first, long last) {}
 
-    /** Rumors of one source, in ascending ranges that do not touch. */
-    record Line(long source, List<Range> ranges) implements Encodable {
-        private static final Range BEFORE = new Range(0, 0);
+    /** Rumors of one source, as ascending, non-adjacent ranges. */
+    record SourceRanges(long source, List<Range> ranges) implements Encodable {
+        private static final Range START = new Range(0, 0);
 
         @Override
-        public Line visitFields(Fields f) {
-            return new Line(f.i64(source), f.deltaList(ranges, MAX_RANGES, 2, BEFORE, (range, before) -> {
-                long least = before.last() == 0 ? 1 : 2;
+        public SourceRanges visitFields(Fields f) {
+            return new SourceRanges(f.i64(source), f.deltaList(ranges, MAX_RANGES, 2, START, (range, before) -> {
+                long minGap = before.last() == 0 ? 1 : 2;
                 long first =
-                        before.last() + f.varint(range.first() - before.last(), least, MAX_SEQUENCE - before.last());
+                        before.last() + f.varint(range.first() - before.last(), minGap, MAX_SEQUENCE - before.last());
                 return new Range(first, first + f.varint(range.last() - range.first(), 0, MAX_SEQUENCE - first));
             }));
         }
     }
 
     /**
-     * The rumors that the sender knows, of sources between {@code low} and {@code high}.
+     * The rumors that the sender has from sources between {@code low} and {@code high}.
      *
-     * @param asks whether the receiver should offer what the sender lacks
-     * @param offers whether the receiver may request what it lacks
-     * @param complete whether the sender knows no rumors of other sources in this range; else the digest only names
-     *     sources with news
+     * @param pull whether the receiver should offer what the sender lacks
+     * @param push whether the receiver may request what it lacks
+     * @param complete whether all sources in this range are listed; otherwise only those with hot rumors
      */
-    record Digest(boolean asks, boolean offers, boolean complete, long low, long high, List<Line> lines)
+    record Digest(boolean pull, boolean push, boolean complete, long low, long high, List<SourceRanges> sources)
             implements RumorMessage {
         /** Most bytes of a digest without its lines. */
         static final int OVERHEAD_BYTES = 2 + 16 + 3;
 
-        private boolean isOfAllSources() {
+        private boolean coversAllSources() {
             return low == Long.MIN_VALUE && high == Long.MAX_VALUE;
         }
     }
 
     /** Requests these rumors. */
-    record Request(List<Line> lines) implements RumorMessage {}
+    record Request(List<SourceRanges> sources) implements RumorMessage {}
 
     /**
-     * A rumor on its way.
+     * A rumor in transit.
      *
-     * @param ageMillis time since its origin wrote it
-     * @param hops nodes that passed it on before the sender
-     * @param origin the name of the node that wrote it
+     * @param ageMillis time since it was published
+     * @param hops how often it was forwarded before it reached the sender
+     * @param origin the name of the node that published it
      */
-    record Copy(long source, long sequence, long ageMillis, int hops, String origin, byte[] payload)
+    record Payload(long source, long sequence, long ageMillis, int hops, String origin, byte[] payload)
             implements Encodable {
-        Copy after(long millis, int links) {
-            return new Copy(source, sequence, millis, links, origin, payload);
+        Payload withAgeAndHops(long millis, int hops) {
+            return new Payload(source, sequence, millis, hops, origin, payload);
         }
 
         @Override
-        public Copy visitFields(Fields f) {
-            return new Copy(
+        public Payload visitFields(Fields f) {
+            return new Payload(
                     f.i64(source),
                     f.varint(sequence, 1, MAX_SEQUENCE),
                     f.varint(ageMillis),
@@ -81,41 +80,41 @@ public sealed interface RumorMessage extends Encodable {
         }
     }
 
-    /** Sends rumors. */
-    record Copies(List<Copy> copies) implements RumorMessage {}
+    /** Carries rumors. */
+    record Payloads(List<Payload> payloads) implements RumorMessage {}
 
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
         private static final List<RumorMessage> ALL = List.of(
                 new Digest(false, false, false, Long.MIN_VALUE, Long.MAX_VALUE, List.of()),
                 new Request(List.of()),
-                new Copies(List.of()));
+                new Payloads(List.of()));
     }
 
     @Override
     default RumorMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
             case Digest digest -> {
-                int flags = (digest.asks() ? 1 : 0) | (digest.offers() ? 2 : 0) | (digest.complete() ? 4 : 0);
-                flags = f.u8(flags | (digest.isOfAllSources() ? 8 : 0), 0, 15);
+                int flags = (digest.pull() ? 1 : 0) | (digest.push() ? 2 : 0) | (digest.complete() ? 4 : 0);
+                flags = f.u8(flags | (digest.coversAllSources() ? 8 : 0), 0, 15);
                 boolean all = (flags & 8) != 0;
                 long low = all ? Long.MIN_VALUE : f.i64(digest.low());
                 long high = all ? Long.MAX_VALUE : f.i64(digest.high());
                 Digest passed = new Digest(
-                        (flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, low, high, lines(digest.lines(), f));
-                f.check(low <= high && all == passed.isOfAllSources());
+                        (flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, low, high, sources(digest.sources(), f));
+                f.check(low <= high && all == passed.coversAllSources());
                 yield passed;
             }
-            case Request(List<Line> lines) -> new Request(lines(lines, f));
-            case Copies(List<Copy> copies) -> {
-                Copy example = new Copy(0, 1, 0, 0, "", new byte[0]);
-                yield new Copies(f.list(copies, Integer.MAX_VALUE, 13, example));
+            case Request(List<SourceRanges> sources) -> new Request(sources(sources, f));
+            case Payloads(List<Payload> payloads) -> {
+                Payload prototype = new Payload(0, 1, 0, 0, "", new byte[0]);
+                yield new Payloads(f.list(payloads, Integer.MAX_VALUE, 13, prototype));
             }
         };
     }
 
-    private static List<Line> lines(List<Line> lines, Fields f) {
-        return f.list(lines, Integer.MAX_VALUE, 9, new Line(0, List.of()));
+    private static List<SourceRanges> sources(List<SourceRanges> sources, Fields f) {
+        return f.list(sources, Integer.MAX_VALUE, 9, new SourceRanges(0, List.of()));
     }
 
     /**

@@ -3,17 +3,17 @@ package dev.grapevine.rumor;
 import dev.grapevine.core.GossipMode;
 
 /**
- * Settings for the spreading of rumors.
+ * Settings of rumor mongering.
  *
- * @param intervalNanos time between exchanges with {@code fanout} random members, nanoseconds, {@code > 0}
- * @param fanout members contacted per period (K), {@code 1..32}
- * @param mode which side sends news in an exchange
- * @param continuous true to exchange in every period forever; false to stop while nothing is new
+ * @param intervalNanos time between gossip rounds, {@code > 0}
+ * @param fanout peers per round (K), {@code 1..32}
+ * @param mode push, pull or push-pull
+ * @param continuous true to gossip in every round; false to stop while no rumor is hot
  */
 public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boolean continuous) {
     public RumorSettings {
         if (intervalNanos <= 0)
-            throw new IllegalArgumentException("periodNanos must be positive, not " + intervalNanos);
-        if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout " + fanout + " is not in 1..32");
+            throw new IllegalArgumentException("intervalNanos must be positive: " + intervalNanos);
+        if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
     }
 }

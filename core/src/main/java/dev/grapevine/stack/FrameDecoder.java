@@ -5,68 +5,68 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Splits a stream into packets. Each has its length in four bytes before it. */
+/** Splits a TCP stream into length-prefixed packets. */
 public final class FrameDecoder {
-    /** Bytes before each packet. */
+    /** Size of the length prefix. */
     static final int HEADER_BYTES = 4;
 
     private static final byte[] EMPTY = new byte[0];
 
     private int maxBytes;
-    private byte[] held = EMPTY;
+    private byte[] buffer = EMPTY;
     private int start;
     private int end;
 
-    /** Larger packets are malformed. */
+    /** Creates a decoder that rejects packets larger than {@code maxBytes}. */
     public FrameDecoder(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /** Sets the largest valid packet from now on. */
-    void allow(int maxBytes) {
+    /** Changes the maximum packet size. */
+    void setMaxBytes(int maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /** Adds a piece of the stream. Memory grows with the received bytes, never with an announced length. */
-    public void add(ByteBuffer piece) {
-        int more = piece.remaining();
-        if (held.length - end < more) {
+    /** Appends received bytes. Memory grows with the bytes received, never with a declared length. */
+    public void add(ByteBuffer chunk) {
+        int length = chunk.remaining();
+        if (buffer.length - end < length) {
             int size = end - start;
-            byte[] room = held;
-            // Moving is cheap here: either little is left, or much was read since the last move.
-            if (held.length < size + more)
-                room = new byte[Math.max(size + more, Math.min(2 * size, HEADER_BYTES + maxBytes))];
-            System.arraycopy(held, start, room, 0, size);
-            held = room;
+            byte[] target = buffer;
+            // Compaction is amortized: either little is left, or much was consumed since the last one.
+            if (buffer.length < size + length)
+                target = new byte[Math.max(size + length, Math.min(2 * size, HEADER_BYTES + maxBytes))];
+            System.arraycopy(buffer, start, target, 0, size);
+            buffer = target;
             start = 0;
             end = size;
         }
-        piece.get(held, end, more);
-        end += more;
+        chunk.get(buffer, end, length);
+        end += length;
     }
 
-    /** Bytes of memory in use. */
-    int heldBytes() {
-        return held.length;
+    /** Returns the size of the internal buffer. */
+    int bufferedBytes() {
+        return buffer.length;
     }
 
     /**
-     * The next whole packet, valid until the next call of {@link #add}; null if more bytes must come first.
+     * Returns the next complete packet, valid until the next {@link #add}; null if more bytes are needed.
      *
-     * @throws MalformedPacketException if a length is out of range; the stream is then useless
+     * @throws MalformedPacketException if a length is out of range; the stream must then be closed
      */
     public @Nullable ByteBuffer next() {
         int size = end - start;
         if (size == 0) {
-            held = EMPTY; // an idle stream takes no memory
+            buffer = EMPTY; // an idle stream takes no memory
             start = 0;
             end = 0;
         }
         if (size < HEADER_BYTES) return null;
-        int length = ByteBuffer.wrap(held).getInt(start);
+        int length = ByteBuffer.wrap(buffer).getInt(start);
         if (length <= 0 || length > maxBytes) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
         if (size < HEADER_BYTES + length) return null;
-        ByteBuffer packet = ByteBuffer.wrap(held, start + HEADER_BYTES, length).slice();
+        ByteBuffer packet = ByteBuffer.wrap(buffer, start + HEADER_BYTES, length).slice();
         start += HEADER_BYTES + length;
         return packet;
     }

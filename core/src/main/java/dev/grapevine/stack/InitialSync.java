@@ -21,60 +21,62 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Learns when this node has everything that the others had. It asks a few members for the marks of all protocols, and
- * waits until its own protocols have as much. If one of these members fails, nobody else may have what it had. Its answer
- * no longer counts, and another member is asked.
+ * Detects when this node has caught up with the cluster. It asks a few members for the sequence ranges of all their
+ * protocols and waits until the local protocols contain them. If one of those members fails, its data may be lost, so
+ * its response is discarded and another member is asked.
  */
 public final class InitialSync implements Protocol<InitialSync.Message, InitialSync.Await> {
-    /** Answered once this node has what the others had at this moment; refused after that time. */
+    /** Completes once this node has everything that the others had at the time of the command; rejected on timeout. */
     public record Await(long timeoutNanos) implements Command {}
 
-    /** A mark of the protocol {@code number}. */
-    record Had(int number, SequenceRange mark) {
-        private Had pass(Fields f) {
+    /** A sequence range of the protocol with this number. */
+    record ProtocolRange(int number, SequenceRange range) {
+        private ProtocolRange visitFields(Fields f) {
             int protocol = f.u8(number);
-            long source = f.i64(mark.source());
-            long first = f.varint(mark.first());
-            long last = first + f.varint(mark.last() - mark.first(), 0, Long.MAX_VALUE - first);
-            return new Had(protocol, new SequenceRange(source, first, last));
+            long source = f.i64(range.source());
+            long first = f.varint(range.first());
+            long last = first + f.varint(range.last() - range.first(), 0, Long.MAX_VALUE - first);
+            return new ProtocolRange(protocol, new SequenceRange(source, first, last));
         }
     }
 
-    /** Asks for all marks, or answers with them. */
-    record Message(boolean asks, List<Had> all) implements Encodable {
+    /** A request for all ranges, or the response with them. */
+    record Message(boolean isRequest, List<ProtocolRange> ranges) implements Encodable {
         static Message decode(ByteBuffer from) {
             return new Message(true, List.of()).visitFields(Fields.reader(from));
         }
 
         @Override
         public Message visitFields(Fields f) {
-            Had example = new Had(0, new SequenceRange(0, 0, 0));
-            return new Message(f.flag(asks), f.list(all, Integer.MAX_VALUE, 11, example, Had::pass));
+            ProtocolRange prototype = new ProtocolRange(0, new SequenceRange(0, 0, 0));
+            return new Message(f.flag(isRequest), f.list(ranges, Integer.MAX_VALUE, 11, prototype, ProtocolRange::visitFields));
         }
     }
 
-    private static final int ENOUGH = 3; // answers
+    private static final int REQUIRED_RESPONSES = 3;
     private static final int MAX_WAITS = 1_000;
     private static final long CHECK_NANOS = 20_000_000;
-    private static final long ASK_NANOS = 1_000_000_000;
+    private static final long POLL_NANOS = 1_000_000_000;
 
-    /** @param lacking by the member that has it */
-    private record Wait(long id, long untilNanos, Map<Address, List<Had>> lacking) {}
+    /** A pending command; {@code missing} holds the ranges still to receive, by the member that has them. */
+    private record Wait(long id, long deadlineNanos, Map<Address, List<ProtocolRange>> missing) {}
 
-    private final Supplier<List<Had>> marks;
-    private final Predicate<Had> has;
+    private final Supplier<List<ProtocolRange>> localRanges;
+    private final Predicate<ProtocolRange> contains;
     private final List<Wait> waits = new ArrayList<>();
     private long nextNanos = Long.MAX_VALUE;
-    private long askedNanos = Long.MIN_VALUE / 2;
-    private int needed; // answers
+    private long polledNanos = Long.MIN_VALUE / 2;
+    private int requiredResponses;
 
     /**
-     * @param marks of all protocols of this node
-     * @param has whether this node has as much as a mark says
+     * Creates the protocol.
+     *
+     * @param localRanges supplies the ranges of all local protocols
+     * @param contains tests whether this node has everything in a range
      */
-    InitialSync(Supplier<List<Had>> marks, Predicate<Had> has) {
-        this.marks = marks;
-        this.has = has;
+    InitialSync(Supplier<List<ProtocolRange>> localRanges, Predicate<ProtocolRange> contains) {
+        this.localRanges = localRanges;
+        this.contains = contains;
     }
 
     @Override
@@ -83,71 +85,71 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
     }
 
     @Override
-    public void handle(Input<Message, Await> input, ProtocolContext moment, List<Effect<Message>> effects) {
+    public void handle(Input<Message, Await> input, ProtocolContext context, List<Effect<Message>> effects) {
         switch (input) {
             case Input.CommandReceived<Message, Await>(long id, Await(long timeoutNanos)) -> {
-                if (waits.size() >= MAX_WAITS) throw new IllegalArgumentException(MAX_WAITS + " callers wait already");
-                long untilNanos = moment.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
-                waits.add(new Wait(id, untilNanos, new LinkedHashMap<>()));
-                askedNanos = Long.MIN_VALUE / 2; // this caller needs new answers
+                if (waits.size() >= MAX_WAITS) throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
+                long deadlineNanos = context.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
+                waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
+                polledNanos = Long.MIN_VALUE / 2; // this caller needs fresh responses
             }
             case Input.Received<Message, Await>(Address from, Message message) -> {
-                if (message.asks()) effects.add(new Effect.Send<>(from, new Message(false, marks.get()), true));
-                else for (Wait wait : waits) answered(wait, from, message.all());
+                if (message.isRequest()) effects.add(new Effect.Send<>(from, new Message(false, localRanges.get()), true));
+                else for (Wait wait : waits) onResponse(wait, from, message.ranges());
             }
             case Input.MembershipChanged<Message, Await>(
                     MemberChanged(var kind, Member member, Member before, var evidence)) -> {
                 if (before == null || member.isLive() && member.generation() == before.generation()) return;
-                for (Wait wait : waits) wait.lacking.remove(before.address());
+                for (Wait wait : waits) wait.missing.remove(before.address());
             }
             default -> {}
         }
         if (waits.isEmpty()) return;
-        if (moment.nowNanos() - askedNanos >= ASK_NANOS) ask(moment, effects);
-        waits.removeIf(wait -> hasEnded(wait, moment, effects));
-        nextNanos = waits.isEmpty() ? Long.MAX_VALUE : moment.nowNanos() + CHECK_NANOS;
+        if (context.nowNanos() - polledNanos >= POLL_NANOS) poll(context, effects);
+        waits.removeIf(wait -> tryFinish(wait, context, effects));
+        nextNanos = waits.isEmpty() ? Long.MAX_VALUE : context.nowNanos() + CHECK_NANOS;
     }
 
-    /** Asks again those that have answered, and others until there are enough answers. */
-    private void ask(ProtocolContext moment, List<Effect<Message>> effects) {
-        askedNanos = moment.nowNanos();
-        needed = Math.min(ENOUGH, moment.liveMembers() - 1);
-        Set<Address> asked = new LinkedHashSet<>();
-        for (Wait wait : waits) asked.addAll(wait.lacking.keySet());
-        for (Address peer : moment.samplePeers(2 * ENOUGH)) if (asked.size() < needed) asked.add(peer);
-        for (Address peer : asked) effects.add(new Effect.Send<>(peer, new Message(true, List.of()), true));
+    /** Polls the members that have responded, and others until there are enough. */
+    private void poll(ProtocolContext context, List<Effect<Message>> effects) {
+        polledNanos = context.nowNanos();
+        requiredResponses = Math.min(REQUIRED_RESPONSES, context.liveMembers() - 1);
+        Set<Address> targets = new LinkedHashSet<>();
+        for (Wait wait : waits) targets.addAll(wait.missing.keySet());
+        for (Address peer : context.samplePeers(2 * REQUIRED_RESPONSES)) if (targets.size() < requiredResponses) targets.add(peer);
+        for (Address peer : targets) effects.add(new Effect.Send<>(peer, new Message(true, List.of()), true));
     }
 
-    private static void answered(Wait wait, Address from, List<Had> theirs) {
-        List<Had> before = wait.lacking.get(from);
+    private static void onResponse(Wait wait, Address from, List<ProtocolRange> remote) {
+        List<ProtocolRange> before = wait.missing.get(from);
         if (before == null) {
-            if (wait.lacking.size() < ENOUGH) wait.lacking.put(from, new ArrayList<>(theirs));
+            if (wait.missing.size() < REQUIRED_RESPONSES) wait.missing.put(from, new ArrayList<>(remote));
             return;
         }
-        // What that member no longer has itself has expired.
+        // Sources that the member no longer has have expired.
         Set<Long> sources = new HashSet<>();
-        for (Had each : theirs) sources.add(each.mark().source());
-        before.removeIf(each -> !sources.contains(each.mark().source()));
+        for (ProtocolRange range : remote) sources.add(range.range().source());
+        before.removeIf(range -> !sources.contains(range.range().source()));
     }
 
-    private boolean hasEnded(Wait wait, ProtocolContext moment, List<Effect<Message>> effects) {
-        int lacking = 0;
-        for (List<Had> each : wait.lacking.values()) {
-            each.removeIf(has);
-            lacking += each.size();
+    private boolean tryFinish(Wait wait, ProtocolContext context, List<Effect<Message>> effects) {
+        int missing = 0;
+        for (List<ProtocolRange> ranges : wait.missing.values()) {
+            ranges.removeIf(contains);
+            missing += ranges.size();
         }
-        int others = moment.liveMembers() - 1;
-        boolean asked = others == 0 ? !moment.isJoining() : needed > 0 && wait.lacking.size() >= needed;
-        if (asked && lacking == 0) {
+        int others = context.liveMembers() - 1;
+        boolean enoughResponses = others == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
+        if (enoughResponses && missing == 0) {
             effects.add(new Effect.Complete<>(wait.id));
             return true;
         }
-        if (moment.nowNanos() < wait.untilNanos) return false;
+        if (context.nowNanos() < wait.deadlineNanos) return false;
         String reason = others == 0
-                ? "no seed has answered yet"
-                : !asked
-                        ? "too few members have answered what they have"
-                        : "this node still lacks what others have of " + lacking + " sources";
+                ? "no seed has responded yet"
+                : !enoughResponses
+                        ? "too few members have responded"
+                        : "still missing data from " + missing + " sources";
         effects.add(new Effect.Reject<>(wait.id, reason));
         return true;
     }

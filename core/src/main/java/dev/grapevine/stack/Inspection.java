@@ -5,14 +5,14 @@ import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Fields;
 
 /**
- * The messages between a tool and a node. The tool is no member, but opens a connection as members do. Only a tool with
- * the cluster's key gets an answer.
+ * The messages between an inspection client and a node. The client is not a member but connects like one, so it needs
+ * the cluster's key.
  */
 public sealed interface Inspection extends Encodable {
-    /** The type of question and answer on the wire. */
+    /** The wire type of both request and response. */
     int TYPE = 21;
 
-    /** Asks about the member with this name, or about all members if the name is empty. */
+    /** Requests a report on the named member, or on all members if the name is empty. */
     record Request(String member) implements Inspection {
         @Override
         public Request visitFields(Fields f) {
@@ -20,7 +20,7 @@ public sealed interface Inspection extends Encodable {
         }
     }
 
-    /** An encoded {@link InspectionReport}; empty if the node refuses. */
+    /** An encoded {@link InspectionReport}; empty if the node rejects the request. */
     record Response(byte[] report) implements Inspection {
         @Override
         public Response visitFields(Fields f) {

@@ -7,11 +7,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells a tool about its cluster: texts and numbers, which the tool prints as they are.
+ * A node's report to an inspection client: strings and numbers that the client prints as they are.
  *
- * @param nameConflict why the node is kept out of its cluster; null if it is not
- * @param memberCount how many members the node knows
- * @param members those that the tool asked for; fewer than {@code known} if they are too many for one answer
+ * @param nameConflict why the node is excluded from its cluster; null if it is not
+ * @param memberCount number of members that the node knows
+ * @param members the requested members; fewer than {@code memberCount} if they do not fit in one response
  */
 public record InspectionReport(
         String node,
@@ -21,19 +21,23 @@ public record InspectionReport(
         List<MemberInfo> members,
         Map<String, Long> metrics) {
     /**
-     * A member.
+     * One member.
      *
-     * @param why the evidence for its status, oldest first. In a list of all members it is empty for those that are
-     *     alive, and else has the last piece
+     * @param why the evidence for its status, oldest first. In a list of all members it is empty for alive members and
+     *     holds only the latest item for the others
      */
     public record MemberInfo(String name, String status, String address, Map<String, String> tags, List<String> why) {}
 
-    /** The report as bytes. */
+    /** Encodes the report. */
     public byte[] encode() {
         return EntryEncoder.settings(this);
     }
 
-    /** @throws dev.grapevine.recording.RecordingException if another version of the program made the report */
+    /**
+     * Decodes a report.
+     *
+     * @throws dev.grapevine.recording.RecordingException if it was encoded by an incompatible version
+     */
     public static InspectionReport decode(byte[] bytes) {
         return EntryDecoder.settings(bytes, InspectionReport.class);
     }

@@ -3,26 +3,26 @@ package dev.grapevine.stack;
 import dev.grapevine.core.Command;
 import dev.grapevine.core.Secret;
 
-/** The application's commands to its node about keys and inspections. Answered with {@link Done}. */
+/** Commands for key management and inspection. All complete with {@link Done}. */
 public sealed interface NodeCommand extends Command {
-    /** The answer of commands without a result. */
+    /** The result of commands that return nothing. */
     enum Done {
         DONE
     }
 
     /**
-     * Answers {@link NodeEvent.InspectionRequested}.
+     * Responds to {@link NodeEvent.InspectionRequested}.
      *
-     * @param report an encoded {@link InspectionReport}; empty to refuse
+     * @param report an encoded {@link InspectionReport}; empty to reject the request
      */
     record RespondToInspection(long stream, byte[] report) implements NodeCommand {}
 
-    /** Also opens packets sealed with this key. */
+    /** Installs a key for decryption. */
     record InstallKey(@Secret byte[] key) implements NodeCommand {}
 
-    /** Seals with this key from now on. Refused if the key was not added. */
+    /** Makes this the primary key, used for encryption. Rejected if it is not installed. */
     record UseKey(@Secret byte[] key) implements NodeCommand {}
 
-    /** Forgets this key. Refused if the key is in use. */
+    /** Removes a key. Rejected for the primary key. */
     record RemoveKey(@Secret byte[] key) implements NodeCommand {}
 }

@@ -8,22 +8,25 @@ import java.util.List;
 /** Events of a node besides {@link dev.grapevine.membership.MembershipEvent}. */
 public sealed interface NodeEvent extends Event {
     /**
-     * This node drops packets from a sender with another cluster name, another key, other protection or another
-     * protocol version. Published at most once a minute for each reason.
+     * Packets were dropped because of a different cluster name, key, encryption setting or protocol version. Published
+     * at most once a minute per reason.
      *
      * @param from sender of the last such packet
-     * @param packets dropped for this reason since the last event
+     * @param packets number dropped for this reason since the last event
      */
     record PacketsRejected(Address from, Reason reason, long packets) implements NodeEvent {}
 
     /**
-     * A tool asks about this node's cluster, see {@link Inspection}. {@link NodeCommand.RespondToInspection} answers it.
+     * An {@link Inspection} request arrived. {@link NodeCommand.RespondToInspection} responds to it.
      *
-     * @param member the member that it asks about; empty for all
+     * @param member the member to report on; empty for all
      */
     record InspectionRequested(long stream, String member) implements NodeEvent {}
 
-    /** Addresses to remember for the next start. Published when they change, at most once a minute. */
+    /**
+     * The peer addresses to persist for the next start. Published when they change, at an interval that grows to about
+     * a minute.
+     */
     record KnownPeersChanged(List<Address> addresses) implements NodeEvent {
         public KnownPeersChanged {
             addresses = List.copyOf(addresses);

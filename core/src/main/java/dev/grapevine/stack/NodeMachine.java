@@ -42,53 +42,61 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a whole node: membership and the protocols above it, over the native wire format ({@code
- * docs/protocols/native.md}). The node checks a packet completely before it handles any of its messages. A bad packet
- * is counted by its reason and changes nothing.
+ * A complete node: membership and the protocols above it, over the native wire format ({@code
+ * docs/protocols/native.md}). A packet is fully decoded before any of its messages is handled, so a malformed packet is
+ * only counted and changes nothing.
  */
 public final class NodeMachine implements Machine {
     /** The name of this kind of machine in recordings. */
     public static final String KIND = "node";
 
-    /** The protocol version of this code, and the oldest that it understands. */
+    /** The protocol version of this code, which is also the oldest that it supports. */
     public static final int PROTOCOL = 1;
 
-    private static final long FIRST_REMEMBER_NANOS = 1_000_000_000L; // the wait doubles each time
-    private static final long REMEMBER_NANOS = 64_000_000_000L;
-    private static final int REMEMBERED = 256;
-    private static final long ROSTER_NANOS_PER_MEMBER = 500_000; // a list of a thousand is made at most twice a second
-    private static final int PART_HEADER_BYTES = 8; // type and length of a message, with some reserve
-    private static final int MAX_MESSAGES = 4096; // in one packet of a stream
-    private static final int MANY_EFFECTS = 256;
+    private static final long MIN_KNOWN_PEERS_NANOS = 1_000_000_000L; // the interval doubles each time
+    private static final long MAX_KNOWN_PEERS_NANOS = 64_000_000_000L;
+    private static final int MAX_KNOWN_PEERS = 256;
+    private static final long SNAPSHOT_NANOS_PER_MEMBER = 500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
+    private static final int MESSAGE_HEADER_BYTES = 8; // type and length of a message, with some slack
+    private static final int MAX_MESSAGES = 4096; // per TCP packet
+    private static final int MAX_RETAINED_EFFECTS = 256;
 
     private final NodeSettings settings;
     private final Envelope envelope;
-    private final PeerSessions contacts;
+    private final PeerSessions sessions;
     private final Membership membership;
     private final ProtocolDispatcher protocols;
     private final PacketWriter writer;
     private final NodeStreams streams;
     private final UnaryOperator<Member> interner;
-    private final RandomGenerator samples; // separate, so that protocols do not change the random draws of membership
+    private final RandomGenerator samplingRandom; // separate, so that protocols do not disturb membership's random sequence
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final List<TypedMessage> decoded = new ArrayList<>();
     private final Context context = new Context();
     private final WallClock clock = new WallClock();
-    private long received;
-    private long rememberedVersion;
-    private long rememberNanos = FIRST_REMEMBER_NANOS;
-    private long rememberDueNanos; // when to check whether the addresses to remember have changed; 0 at the start
-    private long joinDueNanos = Long.MAX_VALUE; // the application need not wait longer for an answer of a seed
-    private final List<Long> joins = new ArrayList<>(); // join commands without an answer yet
+    private long goodPackets;
+    private long knownPeersVersion;
+    private long knownPeersIntervalNanos = MIN_KNOWN_PEERS_NANOS;
+    private long knownPeersDueNanos; // next check for changed peer addresses; 0 at the start
+    private long joinDueNanos = Long.MAX_VALUE; // pending joins complete then, even if no seed has responded
+    private final List<Long> joins = new ArrayList<>(); // ids of pending join commands
     private long leaveCommand = -1;
     private boolean done;
 
-    /** @param random for this node alone; the constructor splits it for the protocols */
+    /**
+     * Creates a node.
+     *
+     * @param random exclusive to this node; it is split for the protocols
+     */
     public NodeMachine(NodeSettings settings, SplittableGenerator random) {
         this(settings, random, UnaryOperator.identity());
     }
 
-    /** @param interner may return an equal member seen before, so that nodes in one process share objects */
+    /**
+     * Creates a node.
+     *
+     * @param interner canonicalizes members, so that nodes in one JVM share instances
+     */
     public NodeMachine(NodeSettings settings, SplittableGenerator random, UnaryOperator<Member> interner) {
         this.settings = settings;
         this.interner = interner;
@@ -103,11 +111,11 @@ public final class NodeMachine implements Machine {
                 PROTOCOL);
         envelope = new Envelope(settings.cluster(), settings.keys(), settings.secret());
         membership = new Membership(self, settings.membership(), random.split());
-        contacts = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
-        writer = new PacketWriter(envelope, contacts, membership.queue(), membership::transmissions);
-        streams = new NodeStreams(new Arrivals(), writer, envelope);
+        sessions = new PeerSessions(envelope, settings.protocols().historyNanos() / 2);
+        writer = new PacketWriter(envelope, sessions, membership.queue(), membership::transmissions);
+        streams = new NodeStreams(new StreamReceiver(), writer, envelope);
         protocols = new ProtocolDispatcher(settings, random);
-        samples = random.split();
+        samplingRandom = random.split();
         CoordinateProtocol coordinates = protocols.get(CoordinateProtocol.class);
         membership.preferRelays(coordinates::detourNanos);
     }
@@ -115,17 +123,17 @@ public final class NodeMachine implements Machine {
     @Override
     public void handle(Input input, long nowNanos, Effects effects) {
         if (done) {
-            if (input instanceof Input.CommandReceived commanded)
-                effects.add(new Effect.Reject(commanded.id(), "it has left"));
+            if (input instanceof Input.CommandReceived onCommand)
+                effects.add(new Effect.Reject(onCommand.id(), "the node has left the cluster"));
             return;
         }
-        contacts.begin(nowNanos, effects, membership.self(), membership.liveMembers());
+        sessions.begin(nowNanos, effects, membership.self(), membership.liveMembers());
         writer.begin(effects);
         streams.begin(nowNanos, effects, membership.self());
         context.begin(nowNanos, effects);
         switch (input) {
             case Input.Datagram(Address from, ByteBuffer packet) -> {
-                ByteBuffer body = contacts.open(from, packet);
+                ByteBuffer body = sessions.decode(from, packet);
                 // Return early: a flood of bad packets must cost little.
                 if (body == null || !messages(body, Route.datagram(from), null)) return;
             }
@@ -137,11 +145,11 @@ public final class NodeMachine implements Machine {
             case Input.StreamClosed(long stream, CloseReason reason) -> streams.closed(stream, reason);
             case Input.CommandReceived(long id, Command command) -> command(id, command);
             case Input.WallClock(long epochMillis) -> {
-                // A copy of this process must not use the same counters again.
+                // A clone of this process must not reuse nonces.
                 if (envelope.isEncrypted() && clock.isDiscontinuity(epochMillis))
                     envelope.renewSalt(epochMillis ^ nowNanos);
-                long sleptNanos = clock.update(epochMillis, nowNanos);
-                if (sleptNanos != 0) protocols.slept(sleptNanos, context);
+                long jumpNanos = clock.update(epochMillis, nowNanos);
+                if (jumpNanos != 0) protocols.onClockJump(jumpNanos, context);
                 membership.wallClock(epochMillis, nowNanos);
             }
             case Input.Resolved(String host, int port, List<Address> addresses) ->
@@ -150,8 +158,8 @@ public final class NodeMachine implements Machine {
             case Input.Tick() -> tick();
         }
         perform();
-        protocols.send(context);
-        if (!joins.isEmpty()) settleJoins();
+        protocols.flush(context);
+        if (!joins.isEmpty()) resolveJoins();
         writer.flush();
         streams.closeFinished();
     }
@@ -160,7 +168,7 @@ public final class NodeMachine implements Machine {
     public long nextDeadlineNanos() {
         if (done) return Long.MAX_VALUE;
         return Math.min(
-                Math.min(Math.min(rememberDueNanos, joinDueNanos), streams.nextDeadlineNanos()),
+                Math.min(Math.min(knownPeersDueNanos, joinDueNanos), streams.nextDeadlineNanos()),
                 Math.min(membership.nextDeadlineNanos(), protocols.nextDeadlineNanos()));
     }
 
@@ -172,25 +180,25 @@ public final class NodeMachine implements Machine {
     }
 
     private void tick() {
-        if (context.nowNanos >= rememberDueNanos) {
-            if (rememberDueNanos > 0) remember();
+        if (context.nowNanos >= knownPeersDueNanos) {
+            if (knownPeersDueNanos > 0) publishKnownPeers();
             else if (!settings.knownPeers().isEmpty())
                 toMembership(new Membership.Input.KnownPeers(settings.knownPeers()));
-            rememberDueNanos = context.nowNanos + rememberNanos;
-            rememberNanos = Math.min(2 * rememberNanos, REMEMBER_NANOS);
+            knownPeersDueNanos = context.nowNanos + knownPeersIntervalNanos;
+            knownPeersIntervalNanos = Math.min(2 * knownPeersIntervalNanos, MAX_KNOWN_PEERS_NANOS);
         }
-        if (context.nowNanos >= joinDueNanos) joined();
+        if (context.nowNanos >= joinDueNanos) completeJoins();
         streams.tick();
         toMembership(new Membership.Input.Tick());
         protocols.tick(context);
     }
 
-    private void remember() {
-        if (membership.version() == rememberedVersion) return;
-        rememberedVersion = membership.version();
+    private void publishKnownPeers() {
+        if (membership.version() == knownPeersVersion) return;
+        knownPeersVersion = membership.version();
         List<Address> addresses = new ArrayList<>();
         for (Member member : membership.members())
-            if (addresses.size() < REMEMBERED
+            if (addresses.size() < MAX_KNOWN_PEERS
                     && member.status() != Status.LEFT
                     && !member.name().equals(settings.name())) addresses.add(member.address());
         context.publish(new NodeEvent.KnownPeersChanged(addresses));
@@ -198,27 +206,27 @@ public final class NodeMachine implements Machine {
 
     private void command(long id, Command command) {
         try {
-            Member holder = membership.conflictingMember();
-            if (holder != null && needsCluster(command)) throw new IllegalStateException(nameTaken(holder));
-            if (settings.membership().partialView() && needsEverybody(command))
-                throw new IllegalArgumentException("a node that knows its neighbours only cannot do this: "
+            Member conflicting = membership.conflictingMember();
+            if (conflicting != null && needsCluster(command)) throw new IllegalStateException(nameConflictMessage(conflicting));
+            if (membership.hasPartialView() && needsFullView(command))
+                throw new IllegalArgumentException("not supported with a partial view: "
                         + command.getClass().getSimpleName());
-            if (protocols.commanded(id, command, context)) return;
+            if (protocols.onCommand(id, command, context)) return;
             switch (command) {
-                case MemberCommand about -> commanded(id, about);
-                case NodeCommand ours -> {
-                    commanded(ours);
-                    context.answer(id, NodeCommand.Done.DONE);
+                case MemberCommand memberCommand -> onCommand(id, memberCommand);
+                case NodeCommand nodeCommand -> {
+                    onCommand(nodeCommand);
+                    context.complete(id, NodeCommand.Done.DONE);
                 }
-                default -> throw new IllegalArgumentException("not a command of a node: " + command);
+                default -> throw new IllegalArgumentException("unknown command: " + command);
             }
         } catch (IllegalArgumentException | IllegalStateException e) {
             String reason = e.getMessage();
-            context.refuse(id, reason == null ? e.toString() : reason);
+            context.reject(id, reason == null ? e.toString() : reason);
         }
     }
 
-    /** Whether a node that stays outside cannot do this. Its address may change there like anywhere. */
+    /** Returns whether the command is unavailable during a name conflict. Address changes remain possible. */
     private static boolean needsCluster(Command command) {
         return !(command instanceof MemberCommand.Join
                 || command instanceof MemberCommand.Leave
@@ -227,7 +235,7 @@ public final class NodeMachine implements Machine {
                 || command instanceof NodeCommand.RespondToInspection);
     }
 
-    private static boolean needsEverybody(Command command) {
+    private static boolean needsFullView(Command command) {
         return command instanceof StateCommand
                 || command instanceof QueryCommand
                 || command instanceof RpcCommand
@@ -236,12 +244,12 @@ public final class NodeMachine implements Machine {
                 || command instanceof MemberCommand.SetAddress;
     }
 
-    private void commanded(long id, MemberCommand command) {
+    private void onCommand(long id, MemberCommand command) {
         if (command instanceof MemberCommand.ForceLeave(String name)) {
             Member member = membership.member(name);
-            if (member == null) throw new IllegalArgumentException("no member is called " + name);
+            if (member == null) throw new IllegalArgumentException("unknown member: " + name);
             if (member.status() != Status.FAILED)
-                throw new IllegalArgumentException(name + " has not failed: only a failed member can be forgotten");
+                throw new IllegalArgumentException("cannot force " + name + " to leave: it has not failed");
         }
         if (command instanceof MemberCommand.Leave) leaveCommand = id;
         toMembership(new Membership.Input.CommandReceived(command));
@@ -250,73 +258,71 @@ public final class NodeMachine implements Machine {
                 joins.add(id);
                 joinDueNanos = context.nowNanos + settings.membership().seedRetryNanos();
             }
-            case MemberCommand.Leave leave -> {} // answered when it is done
-            default -> context.answer(id, NodeCommand.Done.DONE);
+            case MemberCommand.Leave leave -> {} // completes on LeaveDone
+            default -> context.complete(id, NodeCommand.Done.DONE);
         }
     }
 
-    private void commanded(NodeCommand command) {
+    private void onCommand(NodeCommand command) {
         switch (command) {
             case NodeCommand.RespondToInspection(long stream, byte[] report) ->
                 streams.write(stream, new TypedMessage(Inspection.TYPE, new Inspection.Response(report)));
             case NodeCommand.InstallKey(byte[] key) -> envelope.changeKeys(ring -> ring.install(key));
             case NodeCommand.UseKey(byte[] key) -> {
                 envelope.changeKeys(ring -> ring.use(key));
-                contacts.forgetKeys();
-                streams.renew();
+                sessions.clearKeyIds();
+                streams.rotate();
             }
             case NodeCommand.RemoveKey(byte[] key) -> envelope.changeKeys(ring -> ring.remove(key));
         }
     }
 
-    /** Answers join commands once this node has joined or was refused. */
-    private void settleJoins() {
-        Member holder = membership.conflictingMember();
-        if (holder != null) {
-            for (long id : joins) context.refuse(id, nameTaken(holder));
+    /** Completes pending joins once this node has joined or lost a name conflict. */
+    private void resolveJoins() {
+        Member conflicting = membership.conflictingMember();
+        if (conflicting != null) {
+            for (long id : joins) context.reject(id, nameConflictMessage(conflicting));
             joins.clear();
-        } else if (membership.liveMembers() > 1) joined();
+        } else if (membership.liveMembers() > 1) completeJoins();
     }
 
-    private void joined() {
-        for (long id : joins) context.answer(id, NodeCommand.Done.DONE);
+    private void completeJoins() {
+        for (long id : joins) context.complete(id, NodeCommand.Done.DONE);
         joins.clear();
         joinDueNanos = Long.MAX_VALUE;
     }
 
-    private String nameTaken(Member holder) {
-        return new MembershipEvent.NameConflict(holder, membership.self(), true, holder.address()).message();
+    private String nameConflictMessage(Member conflicting) {
+        return new MembershipEvent.NameConflict(conflicting, membership.self(), true, conflicting.address()).message();
     }
 
     // ---- packets ----
 
-    /**
-     * Checks all messages of a packet, then handles them. Returns false and counts the packet if one message is bad.
-     */
+    /** Decodes all messages of a packet, then handles them. Returns false and counts the packet if any is malformed. */
     private boolean messages(ByteBuffer body, Route from, NodeStreams.@Nullable Stream stream) {
         decoded.clear();
         try {
             TypedMessage.forEach(body, this::decode);
         } catch (MalformedPacketException e) {
-            contacts.bad(e.reason(), from.address());
+            sessions.onBadPacket(e.reason(), from.address());
             return false;
         }
-        received++;
+        goodPackets++;
         for (int i = 0; i < decoded.size(); i++) {
-            TypedMessage part = decoded.get(i);
-            switch (part.message()) {
-                case Message.Join join when !contacts.isSenderProven() -> {} // the answer might go to a forged address
+            TypedMessage typed = decoded.get(i);
+            switch (typed.message()) {
+                case Message.Join join when !sessions.isSenderValidated() -> {} // the source address may be spoofed
                 case Message message -> toMembership(new Membership.Input.Received(from, message));
                 case Inspection.Request(String member) -> {
                     if (stream != null) context.publish(new NodeEvent.InspectionRequested(stream.id, member));
                 }
-                case Encodable message -> protocols.received(part.type(), sender(from, stream), message, context);
+                case Encodable message -> protocols.onMessage(typed.type(), sender(from, stream), message, context);
             }
         }
         return true;
     }
 
-    // A stream's remote port is random, so the first message on a protocol stream names the sender.
+    // Returns the sender's address. A stream's remote port is ephemeral, so its first message identifies the sender.
     private Address sender(Route from, NodeStreams.@Nullable Stream stream) {
         if (stream == null) return from.address();
         if (stream.sender == null && decoded.getFirst().message() instanceof Message.MemberRecord(Member sender))
@@ -325,41 +331,41 @@ public final class NodeMachine implements Machine {
     }
 
     private void decode(ByteBuffer fields, int type) {
-        Encodable read = read(type, fields, this::met);
-        if (read == null) return; // a newer version sent it
+        Encodable message = read(type, fields, this::onMemberDecoded);
+        if (message == null) return; // unknown type from a newer version
         if (decoded.size() >= MAX_MESSAGES) throw new MalformedPacketException(Reason.TOO_LARGE, fields.position());
-        decoded.add(new TypedMessage(type, read));
+        decoded.add(new TypedMessage(type, message));
     }
 
-    private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> met) {
+    private @Nullable Encodable read(int type, ByteBuffer fields, UnaryOperator<Member> onMember) {
         if (type == Inspection.TYPE) return new Inspection.Request("").visitFields(Fields.reader(fields));
-        return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, met);
+        return protocols.hasProtocol(type) ? protocols.decode(type, fields) : Message.decode(type, fields, onMember);
     }
 
-    private Member met(Member member) {
-        contacts.met(member);
+    private Member onMemberDecoded(Member member) {
+        sessions.onMemberSeen(member);
         return interner.apply(member);
     }
 
-    private final class Arrivals implements NodeStreams.Receiver {
+    private final class StreamReceiver implements NodeStreams.Receiver {
         @Override
-        public boolean messages(ByteBuffer body, NodeStreams.Stream from) {
+        public boolean onPacket(ByteBuffer body, NodeStreams.Stream from) {
             return NodeMachine.this.messages(body, new Route(from.peer, from.id), from);
         }
 
         @Override
-        public void probed(Membership.Input outcome) {
-            toMembership(outcome);
+        public void onProbeStream(Membership.Input input) {
+            toMembership(input);
         }
 
         @Override
-        public void broken(Address peer) {
-            protocols.broken(peer, context);
+        public void onStreamFailed(Address peer) {
+            protocols.onStreamFailed(peer, context);
         }
 
         @Override
-        public void bad(Reason reason, Address from) {
-            contacts.bad(reason, from);
+        public void onBadPacket(Reason reason, Address from) {
+            sessions.onBadPacket(reason, from);
         }
     }
 
@@ -368,7 +374,7 @@ public final class NodeMachine implements Machine {
     private void perform() {
         // The list may grow meanwhile, since protocols may cause more effects.
         for (int i = 0; i < membershipEffects.size(); i++) perform(membershipEffects.get(i));
-        if (membershipEffects.size() > MANY_EFFECTS) membershipEffects = new ArrayList<>(); // free memory
+        if (membershipEffects.size() > MAX_RETAINED_EFFECTS) membershipEffects = new ArrayList<>(); // free memory
         else membershipEffects.clear();
     }
 
@@ -377,9 +383,9 @@ public final class NodeMachine implements Machine {
             case Membership.Effect.Send(Route to, Message message) -> {
                 if (to.stream() != 0) streams.write(to.stream(), TypedMessage.of(message));
                 else {
-                    // A probe without a digest is one of many, or is made for another node.
+                    // A ping without a digest is part of a bulk check or is relayed for another node.
                     if (message instanceof Message.Ping ping && ping.digest() != 0)
-                        protocols.probing(to.address(), context);
+                        protocols.beforeProbe(to.address(), context);
                     writer.datagram(to.address(), message.type(), message);
                 }
             }
@@ -388,30 +394,30 @@ public final class NodeMachine implements Machine {
                 streams.open(to, sequence, message, timeoutNanos);
             case Membership.Effect.Publish(MembershipEvent event) -> {
                 context.publish(event);
-                protocols.memberChanged(event, context);
+                protocols.onMembershipEvent(event, context);
             }
             case Membership.Effect.Resolve(String host, int port) ->
                 context.effects.add(new Effect.Resolve(host, port));
-            case Membership.Effect.DigestMismatch(Address peer) -> protocols.differs(peer, context);
+            case Membership.Effect.DigestMismatch(Address peer) -> protocols.onDigestMismatch(peer, context);
             case Membership.Effect.RttMeasured(Member member, long roundTripNanos) -> {
-                contacts.proven(member.address()); // the answer had a number that only this member received
-                protocols.measured(member, roundTripNanos, context);
+                sessions.markValidated(member.address()); // the ack echoed a sequence that only this member received
+                protocols.onRttMeasured(member, roundTripNanos, context);
             }
             case Membership.Effect.LeaveDone() -> {
                 writer.flush();
-                if (leaveCommand >= 0) context.answer(leaveCommand, NodeCommand.Done.DONE);
+                if (leaveCommand >= 0) context.complete(leaveCommand, NodeCommand.Done.DONE);
                 streams.closeAll();
                 done = true;
             }
         }
     }
 
-    private final class Context implements ProtocolDispatcher.Surroundings {
+    private final class Context implements ProtocolDispatcher.NodeContext {
         private long nowNanos;
         private Effects effects = new Effects();
-        private MemberSnapshot roster = MemberSnapshot.EMPTY;
-        private long rosterVersion = -1;
-        private long rosterNanos;
+        private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
+        private long snapshotVersion = -1;
+        private long snapshotNanos;
 
         void begin(long nowNanos, Effects effects) {
             this.nowNanos = nowNanos;
@@ -430,18 +436,18 @@ public final class NodeMachine implements Machine {
 
         @Override
         public MemberSnapshot snapshot() {
-            long atLeastNanos =
-                    Math.max(settings.rumors().intervalNanos() / 2, membership.liveMembers() * ROSTER_NANOS_PER_MEMBER);
-            return rosterVersion >= 0 && nowNanos - rosterNanos < atLeastNanos ? roster : freshSnapshot();
+            long maxAgeNanos =
+                    Math.max(settings.rumors().intervalNanos() / 2, membership.liveMembers() * SNAPSHOT_NANOS_PER_MEMBER);
+            return snapshotVersion >= 0 && nowNanos - snapshotNanos < maxAgeNanos ? snapshot : freshSnapshot();
         }
 
         @Override
         public MemberSnapshot freshSnapshot() {
-            if (membership.version() == rosterVersion) return roster;
-            rosterVersion = membership.version();
-            rosterNanos = nowNanos;
-            roster = MemberSnapshot.of(membership.members(), settings.name());
-            return roster;
+            if (membership.version() == snapshotVersion) return snapshot;
+            snapshotVersion = membership.version();
+            snapshotNanos = nowNanos;
+            snapshot = MemberSnapshot.of(membership.members(), settings.name());
+            return snapshot;
         }
 
         @Override
@@ -466,12 +472,12 @@ public final class NodeMachine implements Machine {
 
         @Override
         public List<Address> samplePeers(int count) {
-            return membership.samplePeers(count, samples);
+            return membership.samplePeers(count, samplingRandom);
         }
 
         @Override
         public int maxDatagramBytes() {
-            return writer.bodyBytes() - PART_HEADER_BYTES;
+            return writer.bodyBytes() - MESSAGE_HEADER_BYTES;
         }
 
         @Override
@@ -484,7 +490,7 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public void renew() {
+        public void newGeneration() {
             toMembership(new Membership.Input.NewGeneration());
         }
 
@@ -494,21 +500,21 @@ public final class NodeMachine implements Machine {
         }
 
         @Override
-        public void answer(long id, Object result) {
+        public void complete(long id, Object result) {
             effects.add(new Effect.Complete(id, result));
         }
 
         @Override
-        public void refuse(long id, String reason) {
+        public void reject(long id, String reason) {
             effects.add(new Effect.Reject(id, reason));
         }
     }
 
-    // ---- reading ----
+    // ---- accessors ----
 
     /**
-     * Membership, for reading only, between two inputs and on the driver's thread. The same holds for the protocols
-     * below.
+     * Returns the membership machine. Like the protocols below, it may only be read, between inputs and on the driver's
+     * thread.
      */
     public Membership membership() {
         return membership;
@@ -529,30 +535,30 @@ public final class NodeMachine implements Machine {
         return protocols.get(StateReplica.class);
     }
 
-    /** Bytes of the messages that this node has sent, by protocol; headers, seals and retransmissions not counted. */
+    /** Returns the message bytes sent, by protocol name, excluding headers, encryption overhead and retransmissions. */
     public SortedMap<String, Long> sentBytes() {
         return protocols.byName(writer.sentBytes);
     }
 
     /** Packets dropped for this reason since the start. */
     public long badPackets(Reason reason) {
-        return contacts.badPackets(reason);
+        return sessions.badPackets(reason);
     }
 
     /** Number of valid packets since the start. */
     public long goodPackets() {
-        return received;
+        return goodPackets;
     }
 
     /**
-     * Passes the introduction and the messages of a datagram to {@code each}, null for an unknown one, and handles none
-     * of them. Returns false instead if packets are sealed.
+     * Passes the handshake and the messages of a datagram to {@code consumer} without handling them; an unknown message
+     * is passed as null. Returns false instead if packets are encrypted.
      */
-    public boolean peek(ByteBuffer packet, Consumer<@Nullable Encodable> each) {
+    public boolean peek(ByteBuffer packet, Consumer<@Nullable Encodable> consumer) {
         if (envelope.isEncrypted()) return false;
         ByteBuffer body = envelope.body(packet);
-        if (envelope.hasHandshake(packet)) each.accept(Handshake.decode(body, false));
-        TypedMessage.forEach(body, (fields, type) -> each.accept(read(type, fields, UnaryOperator.identity())));
+        if (envelope.hasHandshake(packet)) consumer.accept(Handshake.decode(body, false));
+        TypedMessage.forEach(body, (fields, type) -> consumer.accept(read(type, fields, UnaryOperator.identity())));
         return true;
     }
 }

@@ -13,15 +13,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster the cluster's name; packets of other clusters are dropped
  * @param name this node's stable id, unique in the cluster
- * @param generation larger than at any earlier start under this name; the wall clock in milliseconds will do
- * @param address where others can reach this node
- * @param tags attributes that all members receive
- * @param keys null for packets in clear
- * @param secret 64 random bits that nobody else learns, new for every start
- * @param membership times and limits
- * @param rumors how rumors spread
+ * @param generation greater than at any earlier start under this name; typically the wall clock in milliseconds
+ * @param address the advertised address
+ * @param tags metadata that all members receive
+ * @param keys null for plaintext
+ * @param secret 64 secret random bits, new for every start
  * @param knownPeers addresses from an earlier run, tried like seeds
- * @param protocols settings of the other protocols
  */
 public record NodeSettings(
         String cluster,
@@ -39,7 +36,7 @@ public record NodeSettings(
         knownPeers = List.copyOf(knownPeers);
     }
 
-    /** The same settings with another way to exchange rumors. */
+    /** Returns a copy with different rumor settings. */
     public NodeSettings withRumors(RumorSettings rumors) {
         return new NodeSettings(
                 cluster, name, generation, address, tags, keys, secret, membership, rumors, knownPeers, protocols);

@@ -22,64 +22,64 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages a node's streams. Some carry one probe or join and its answer. In addition there is at most one outgoing
- * stream per peer for all protocol messages, open while it is in use. The sender on an accepted stream is a stranger
- * until its first valid packet arrives. Strangers get few streams, little memory and little time.
+ * Manages a node's TCP streams. Short-lived ones carry a single probe or join and its reply. In addition there is at
+ * most one outgoing protocol stream per peer, kept open while in use. An accepted stream is unauthenticated until its
+ * first valid packet; such streams are limited in number, memory and time.
  */
 final class NodeStreams {
     private static final int MAX_STREAM_PACKET = 17 << 20; // a payload of 16 MiB and its envelope
-    private static final long MAX_HELD_BYTES = 64L << 20; // of incomplete packets on all streams together
-    private static final long MAX_WAITING_BYTES = 4L << 20; // for one peer, besides the message being sent
+    private static final long MAX_BUFFERED_BYTES = 64L << 20; // of incomplete packets on all streams together
+    private static final long MAX_QUEUED_BYTES = 4L << 20; // per peer, not counting the message being sent
     private static final int MAX_STREAMS = 1024;
-    private static final int MAX_STRANGERS = 256;
-    private static final int MAX_STRANGER_PACKET = 64; // a member's first packet has no messages
-    private static final long STRANGER_NANOS = 3_000_000_000L;
-    private static final long IDLE_NANOS = 15_000_000_000L;
-    private static final long PEER_IDLE_NANOS = 5_000_000_000L; // we close first, so that no message gets lost
+    private static final int MAX_UNAUTHENTICATED = 256;
+    private static final int MAX_UNAUTHENTICATED_PACKET = 64; // a member's first packet has no messages
+    private static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
+    private static final long IDLE_TIMEOUT_NANOS = 15_000_000_000L;
+    private static final long PROTOCOL_IDLE_TIMEOUT_NANOS = 5_000_000_000L; // shorter than the receiver's, so that the sender closes first and loses nothing
 
     /** Handles what arrives on streams. */
     interface Receiver {
         /** Handles the messages of a valid packet; returns false if they are bad. */
-        boolean messages(ByteBuffer body, Stream from);
+        boolean onPacket(ByteBuffer body, Stream from);
 
-        /** The host at the other end accepted the stream of a probe, or that stream has failed. */
-        void probed(Membership.Input outcome);
+        /** Reports that a probe's stream connected or failed. */
+        void onProbeStream(Membership.Input input);
 
-        /** The protocol stream to this peer broke, and messages on their way are lost. */
-        void broken(Address peer);
+        /** Reports that the protocol stream to this peer failed and messages in flight are lost. */
+        void onStreamFailed(Address peer);
 
-        /** A packet was bad. */
-        void bad(MalformedPacketException.Reason reason, Address from);
+        /** Reports a malformed packet. */
+        void onBadPacket(MalformedPacketException.Reason reason, Address from);
     }
 
     /** A stream that this node opened or accepted. */
     static final class Stream {
         final long id;
-        /** The remote end; for an accepted stream its port is random. */
+        /** The remote end; for an accepted stream the port is ephemeral. */
         final Address peer;
-        /** The sequence of a probe, -1 for none. */
+        /** The sequence number of its probe; -1 for none. */
         final int probe;
-        /** The sender of the protocol messages; null until it has named itself. */
+        /** The sender's advertised address; null until it has identified itself. */
         @Nullable
         Address sender;
 
-        final StreamSession seal;
-        private final List<TypedMessage> waiting = new ArrayList<>(); // until it is connected
-        private final boolean ofParts;
+        final StreamSession session;
+        private final List<TypedMessage> queued = new ArrayList<>(); // until the stream is connected
+        private final boolean isProtocolStream;
         private FrameDecoder frames = new FrameDecoder(MAX_STREAM_PACKET);
-        private long waitingBytes;
+        private long queuedBytes;
         private boolean connected;
-        private boolean answered;
+        private boolean replied;
         private boolean closed;
-        private boolean useless;
-        private boolean refusedMore;
+        private boolean corrupt;
+        private boolean overflowed;
 
-        Stream(long id, Address peer, StreamSession seal, int probe, boolean ofParts) {
+        Stream(long id, Address peer, StreamSession session, int probe, boolean isProtocolStream) {
             this.id = id;
-            this.seal = seal;
+            this.session = session;
             this.peer = peer;
             this.probe = probe;
-            this.ofParts = ofParts;
+            this.isProtocolStream = isProtocolStream;
         }
     }
 
@@ -88,13 +88,13 @@ final class NodeStreams {
     private final Envelope envelope;
     private final Timers<Long> idle = new Timers<>();
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
-    private final Map<Address, Stream> ofParts = new LinkedHashMap<>();
-    private final Set<Long> strangers = new LinkedHashSet<>(); // oldest first
+    private final Map<Address, Stream> protocolStreams = new LinkedHashMap<>();
+    private final Set<Long> unauthenticated = new LinkedHashSet<>(); // oldest first
     private final List<Long> finished = new ArrayList<>(); // to close after this input
     private Effects effects = new Effects();
     private long nowNanos;
-    private long last;
-    private long heldBytes;
+    private long lastId;
+    private long bufferedBytes;
     private @Nullable Member self;
 
     NodeStreams(Receiver receiver, PacketWriter writer, Envelope envelope) {
@@ -103,7 +103,7 @@ final class NodeStreams {
         this.envelope = envelope;
     }
 
-    /** @param self named as the sender on outgoing streams */
+    /** Prepares for one input; {@code self} identifies the sender on outgoing streams. */
     void begin(long nowNanos, Effects effects, Member self) {
         this.self = self;
         this.nowNanos = nowNanos;
@@ -112,68 +112,68 @@ final class NodeStreams {
 
     // ---- outgoing ----
 
-    /** Opens a stream and sends {@code message} on it. Answers arrive on the same stream. */
+    /** Opens a stream and sends {@code message} on it. Replies arrive on the same stream. */
     void open(Address peer, int probe, Message message, long timeoutNanos) {
-        Stream made = new Stream(++last, peer, new StreamSession(envelope), probe, false);
-        made.waiting.add(TypedMessage.of(message));
-        open(made, timeoutNanos);
+        Stream stream = new Stream(++lastId, peer, new StreamSession(envelope), probe, false);
+        stream.queued.add(TypedMessage.of(message));
+        open(stream, timeoutNanos);
     }
 
-    /** Sends a protocol message on the stream to {@code peer}. Returns false if too much waits for it already. */
+    /** Sends a protocol message on the stream to {@code peer}. Returns false if its send buffer is full. */
     boolean send(Address peer, int type, Encodable message, long timeoutNanos) {
-        Stream known = ofParts.get(peer);
-        Stream stream = known == null ? new Stream(++last, peer, new StreamSession(envelope), -1, true) : known;
-        if (stream.waitingBytes > MAX_WAITING_BYTES || known == null && streams.size() >= MAX_STREAMS) {
-            stream.refusedMore = true;
+        Stream existing = protocolStreams.get(peer);
+        Stream stream = existing == null ? new Stream(++lastId, peer, new StreamSession(envelope), -1, true) : existing;
+        if (stream.queuedBytes > MAX_QUEUED_BYTES || existing == null && streams.size() >= MAX_STREAMS) {
+            stream.overflowed = true;
             return false;
         }
-        stream.waitingBytes += message.sizeBytes();
-        if (known == null) {
-            ofParts.put(peer, stream);
+        stream.queuedBytes += message.sizeBytes();
+        if (existing == null) {
+            protocolStreams.put(peer, stream);
             open(stream, timeoutNanos);
         }
-        TypedMessage part = new TypedMessage(type, message);
-        if (stream.connected) write(stream, part);
-        else stream.waiting.add(part);
-        used(stream);
+        TypedMessage typed = new TypedMessage(type, message);
+        if (stream.connected) write(stream, typed);
+        else stream.queued.add(typed);
+        touch(stream);
         return true;
     }
 
-    /** Sends what follows on new streams, since a stream keeps the key with which it began. The old ones become idle. */
-    void renew() {
-        ofParts.clear();
+    /** Uses new streams from now on, because a stream keeps the key it started with. The old ones idle out. */
+    void rotate() {
+        protocolStreams.clear();
     }
 
-    private void open(Stream made, long timeoutNanos) {
-        streams.put(made.id, made);
-        used(made);
-        effects.add(new Effect.OpenStream(made.id, made.peer, timeoutNanos));
+    private void open(Stream stream, long timeoutNanos) {
+        streams.put(stream.id, stream);
+        touch(stream);
+        effects.add(new Effect.OpenStream(stream.id, stream.peer, timeoutNanos));
     }
 
     void connected(long id) {
-        Stream ours = streams.get(id);
-        if (ours == null || ours.closed) return;
-        if (ours.probe >= 0) receiver.probed(new Membership.Input.StreamAccepted(ours.peer, ours.probe));
-        if (ours.seal.isReady()) start(ours);
+        Stream stream = streams.get(id);
+        if (stream == null || stream.closed) return;
+        if (stream.probe >= 0) receiver.onProbeStream(new Membership.Input.StreamAccepted(stream.peer, stream.probe));
+        if (stream.session.isReady()) start(stream);
     }
 
-    private void start(Stream ours) {
-        ours.connected = true;
-        write(ours); // a first packet without messages proves the sender at little cost for the receiver
-        TypedMessage sender = ours.ofParts && self != null ? TypedMessage.of(new Message.MemberRecord(self)) : null;
-        for (TypedMessage part : ours.waiting) {
-            if (sender == null) write(ours, part);
-            else write(ours, sender, part);
+    private void start(Stream stream) {
+        stream.connected = true;
+        write(stream); // an empty first packet authenticates the sender cheaply
+        TypedMessage sender = stream.isProtocolStream && self != null ? TypedMessage.of(new Message.MemberRecord(self)) : null;
+        for (TypedMessage typed : stream.queued) {
+            if (sender == null) write(stream, typed);
+            else write(stream, sender, typed);
             sender = null;
         }
-        ours.waiting.clear();
+        stream.queued.clear();
     }
 
     void drained(long id) {
-        Stream ours = streams.get(id);
-        if (ours == null || !ours.ofParts || !ours.waiting.isEmpty()) return;
-        ours.waitingBytes = 0;
-        ours.refusedMore = false;
+        Stream stream = streams.get(id);
+        if (stream == null || !stream.isProtocolStream || !stream.queued.isEmpty()) return;
+        stream.queuedBytes = 0;
+        stream.overflowed = false;
     }
 
     // ---- accepted ----
@@ -183,102 +183,102 @@ final class NodeStreams {
             effects.add(new Effect.CloseStream(id));
             return;
         }
-        StreamSession seal = new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, id, nowNanos, 0));
-        Stream theirs = new Stream(id, from, seal, -1, false);
-        theirs.frames.allow(MAX_STRANGER_PACKET);
-        streams.put(id, theirs);
-        strangers.add(id);
-        idle.set(id, nowNanos + STRANGER_NANOS);
-        if (strangers.size() > MAX_STRANGERS) finish(strangers.iterator().next());
-        if (envelope.isEncrypted()) effects.add(new Effect.WriteStream(id, seal.greeting()));
+        StreamSession session = new StreamSession(envelope, envelope.secret().derive(Purpose.HELLO, id, nowNanos, 0));
+        Stream stream = new Stream(id, from, session, -1, false);
+        stream.frames.setMaxBytes(MAX_UNAUTHENTICATED_PACKET);
+        streams.put(id, stream);
+        unauthenticated.add(id);
+        idle.set(id, nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
+        if (unauthenticated.size() > MAX_UNAUTHENTICATED) finish(unauthenticated.iterator().next());
+        if (envelope.isEncrypted()) effects.add(new Effect.WriteStream(id, session.hello()));
     }
 
-    /** Answers on a stream if it is still open. */
-    void write(long id, TypedMessage part) {
-        Stream known = streams.get(id);
-        if (known != null && !known.closed) write(known, part);
+    /** Replies on a stream if it is still open. */
+    void write(long id, TypedMessage typed) {
+        Stream stream = streams.get(id);
+        if (stream != null && !stream.closed) write(stream, typed);
     }
 
     void bytes(long id, ByteBuffer bytes) {
-        Stream known = streams.get(id);
-        if (known == null || known.useless || known.closed) return;
-        if (!strangers.contains(id)) used(known);
-        heldBytes -= known.frames.heldBytes();
-        known.useless = !take(known, bytes);
-        if (known.useless) known.frames = new FrameDecoder(0);
-        heldBytes += known.frames.heldBytes();
-        // Close a probe's stream after its answer, and any stream with a bad packet.
-        if (known.useless || known.probe >= 0 && known.answered) finish(id);
+        Stream stream = streams.get(id);
+        if (stream == null || stream.corrupt || stream.closed) return;
+        if (!unauthenticated.contains(id)) touch(stream);
+        bufferedBytes -= stream.frames.bufferedBytes();
+        stream.corrupt = !receive(stream, bytes);
+        if (stream.corrupt) stream.frames = new FrameDecoder(0);
+        bufferedBytes += stream.frames.bufferedBytes();
+        // Close a probe's stream after its ack, and any stream after a malformed packet.
+        if (stream.corrupt || stream.probe >= 0 && stream.replied) finish(id);
     }
 
-    /** Handles a piece of a stream. Returns false if the stream is now useless. */
-    private boolean take(Stream known, ByteBuffer bytes) {
-        // Bytes must be stored before they can be checked. All streams share one budget, so that strangers cannot fill
-        // the memory.
-        if (heldBytes + known.frames.heldBytes() + bytes.remaining() > MAX_HELD_BYTES) {
-            receiver.bad(MalformedPacketException.Reason.TOO_LARGE, known.peer);
+    /** Handles received bytes. Returns false if the stream must be closed. */
+    private boolean receive(Stream stream, ByteBuffer bytes) {
+        // Bytes must be buffered before they can be authenticated. All streams share one budget, so that attackers
+        // cannot exhaust memory.
+        if (bufferedBytes + stream.frames.bufferedBytes() + bytes.remaining() > MAX_BUFFERED_BYTES) {
+            receiver.onBadPacket(MalformedPacketException.Reason.TOO_LARGE, stream.peer);
             return false;
         }
-        known.frames.add(bytes);
+        stream.frames.add(bytes);
         try {
-            for (ByteBuffer packet; (packet = known.frames.next()) != null; ) {
-                if (!known.seal.isReady()) {
-                    known.seal.onHello(packet);
-                    start(known);
+            for (ByteBuffer packet; (packet = stream.frames.next()) != null; ) {
+                if (!stream.session.isReady()) {
+                    stream.session.onHello(packet);
+                    start(stream);
                     continue;
                 }
-                ByteBuffer body = known.seal.decode(packet);
-                if (strangers.remove(known.id)) {
-                    known.frames.allow(MAX_STREAM_PACKET);
-                    used(known);
+                ByteBuffer body = stream.session.decode(packet);
+                if (unauthenticated.remove(stream.id)) {
+                    stream.frames.setMaxBytes(MAX_STREAM_PACKET);
+                    touch(stream);
                 }
                 if (!body.hasRemaining()) continue;
-                if (!receiver.messages(body, known)) return false;
-                known.answered = true;
+                if (!receiver.onPacket(body, stream)) return false;
+                stream.replied = true;
             }
             return true;
         } catch (MalformedPacketException e) {
-            receiver.bad(e.reason(), known.peer);
+            receiver.onBadPacket(e.reason(), stream.peer);
             return false;
         }
     }
 
     /** Closes a stream after this input. */
     void finish(long id) {
-        strangers.remove(id);
+        unauthenticated.remove(id);
         finished.add(id);
     }
 
     // ---- both ----
 
     /** Writes messages as one packet. */
-    private void write(Stream stream, TypedMessage... parts) {
-        for (TypedMessage part : parts) writer.count(part.type(), part.message().sizeBytes());
-        effects.add(new Effect.WriteStream(stream.id, stream.seal.encodeFrame(effects, parts)));
+    private void write(Stream stream, TypedMessage... messages) {
+        for (TypedMessage typed : messages) writer.count(typed.type(), typed.message().sizeBytes());
+        effects.add(new Effect.WriteStream(stream.id, stream.session.encodeFrame(effects, messages)));
     }
 
-    private void used(Stream stream) {
-        idle.set(stream.id, nowNanos + (stream.ofParts ? PEER_IDLE_NANOS : IDLE_NANOS));
+    private void touch(Stream stream) {
+        idle.set(stream.id, nowNanos + (stream.isProtocolStream ? PROTOCOL_IDLE_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS));
     }
 
     void closed(long id, CloseReason reason) {
-        Stream gone = streams.remove(id);
-        if (gone == null) return;
+        Stream stream = streams.remove(id);
+        if (stream == null) return;
         idle.cancel(id);
-        strangers.remove(id);
-        heldBytes -= gone.frames.heldBytes();
-        if (gone.probe >= 0 && !gone.answered)
-            receiver.probed(new Membership.Input.StreamFailed(gone.peer, gone.probe, reason));
-        if (!gone.ofParts) return;
-        ofParts.remove(gone.peer, gone);
-        if (gone.waitingBytes > 0 || gone.refusedMore) receiver.broken(gone.peer);
+        unauthenticated.remove(id);
+        bufferedBytes -= stream.frames.bufferedBytes();
+        if (stream.probe >= 0 && !stream.replied)
+            receiver.onProbeStream(new Membership.Input.StreamFailed(stream.peer, stream.probe, reason));
+        if (!stream.isProtocolStream) return;
+        protocolStreams.remove(stream.peer, stream);
+        if (stream.queuedBytes > 0 || stream.overflowed) receiver.onStreamFailed(stream.peer);
     }
 
     void tick() {
         for (Long due; (due = idle.pollDue(nowNanos)) != null; ) {
             Stream stream = streams.get(due);
-            // Messages are still being sent. The driver closes the connection if it gets stuck.
-            if (stream != null && stream.ofParts && stream.waitingBytes > 0) used(stream);
+            // Still sending. The driver times the connection out if it stalls.
+            if (stream != null && stream.isProtocolStream && stream.queuedBytes > 0) touch(stream);
             else finish(due);
         }
     }
@@ -287,13 +287,13 @@ final class NodeStreams {
         return idle.nextDeadlineNanos();
     }
 
-    /** Closes finished streams. Runs last, since the effects of this input may include answers on them. */
+    /** Closes finished streams. Runs last, because this input's effects may include replies on them. */
     void closeFinished() {
         for (int i = 0; i < finished.size(); i++) {
             Stream stream = streams.get(finished.get(i));
             if (stream == null || stream.closed) continue;
             stream.closed = true;
-            ofParts.remove(stream.peer, stream);
+            protocolStreams.remove(stream.peer, stream);
             effects.add(new Effect.CloseStream(finished.get(i)));
         }
         finished.clear();

@@ -15,32 +15,32 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs messages into datagrams. Consecutive messages for one peer share a packet. Queued updates fill the rest,
- * least-sent first, by their exact encoded size.
+ * Packs messages into UDP packets. Consecutive messages to the same peer share a packet. Queued membership updates are
+ * piggybacked in the remaining space, least-sent first.
  */
 final class PacketWriter {
-    /** The largest datagram, as UDP payload. It fits all usual networks. */
+    /** Maximum UDP payload; fits the MTU of common networks. */
     static final int MAX_BYTES = 1_400;
 
     private final Envelope envelope;
-    private final PeerSessions contacts;
+    private final PeerSessions sessions;
     private final UpdateQueue queue;
-    private final IntSupplier transmissions; // how often each update is sent
+    private final IntSupplier transmissions; // retransmit limit of an update
     private final Predicate<Update> packer = this::packUpdate;
     private final Fields fields = Fields.growingWriter(); // of the next message
-    private final Fields updateFields = Fields.growingWriter(); // of an update that fills the packet before it
+    private final Fields updateFields = Fields.growingWriter(); // of a piggybacked update
     private Effects effects = new Effects();
     private @Nullable ByteBuffer packet;
     private Address to = Address.loopback(0);
     private int end;
-    private boolean joining; // the packet asks to join
+    private boolean joining; // the packet contains a join
 
     /** Bytes of all messages, by the number of their protocol; 0 for membership. */
-    final long[] sentBytes = new long[ProtocolDispatcher.MOST];
+    final long[] sentBytes = new long[ProtocolDispatcher.NUMBER_LIMIT];
 
-    PacketWriter(Envelope envelope, PeerSessions contacts, UpdateQueue queue, IntSupplier transmissions) {
+    PacketWriter(Envelope envelope, PeerSessions sessions, UpdateQueue queue, IntSupplier transmissions) {
         this.envelope = envelope;
-        this.contacts = contacts;
+        this.sessions = sessions;
         this.queue = queue;
         this.transmissions = transmissions;
     }
@@ -57,7 +57,7 @@ final class PacketWriter {
     /** Adds a message to the packet for {@code to}, or begins a new packet. */
     void datagram(Address to, int type, Encodable message) {
         encode(message, fields);
-        put(type, fields, room(to, TypedMessage.sizeBytes(fields.position())));
+        put(type, fields, reserve(to, TypedMessage.sizeBytes(fields.position())));
         joining |= message instanceof Message.Join;
     }
 
@@ -78,14 +78,14 @@ final class PacketWriter {
         sentBytes[type < ProtocolDispatcher.FIRST_NUMBER ? 0 : type] += bytes;
     }
 
-    private ByteBuffer room(Address to, int size) {
+    private ByteBuffer reserve(Address to, int size) {
         if (packet != null && this.to.equals(to) && packet.position() + size <= end) return packet;
         flush();
         return open(to, size);
     }
 
     private ByteBuffer open(Address to, int size) {
-        // A message that is too long for the normal size gets a larger datagram of its own.
+        // An oversized message gets a larger datagram of its own.
         int total = Math.max(MAX_BYTES, size + envelope.overheadBytes());
         ByteBuffer opened = effects.buffer(total);
         this.to = to;
@@ -101,13 +101,13 @@ final class PacketWriter {
 
     /** Fills the open packet with updates and sends it. */
     void flush() {
-        ByteBuffer full = packet;
-        if (full == null) return;
-        // Updates must not make an answer too long for an unproven address.
-        int allowance = contacts.allowance(to);
-        if (allowance < end) end = Math.max(full.position(), allowance - trailerBytes());
+        ByteBuffer current = packet;
+        if (current == null) return;
+        // Piggybacked updates must not exceed the amplification limit of an unvalidated address.
+        int allowance = sessions.allowance(to);
+        if (allowance < end) end = Math.max(current.position(), allowance - trailerBytes());
         if (queue.size() > 0) queue.drain(packer, transmissions.getAsInt());
-        send(full);
+        send(current);
     }
 
     /** Sends up to {@code count} packets that contain only updates. */
@@ -131,8 +131,8 @@ final class PacketWriter {
         return true;
     }
 
-    private void send(ByteBuffer full) {
-        contacts.send(to, full, joining);
+    private void send(ByteBuffer current) {
+        sessions.send(to, current, joining);
         packet = null;
         joining = false;
     }

@@ -48,33 +48,30 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs all protocols of a node besides membership; every node of a cluster has the same ones. The common digest and
- * deadline are needed after every input. They are computed again only for protocols that had an input, since most
- * packets are probes.
+ * Dispatches inputs to the protocols above membership and performs their effects. The combined digest and deadline are
+ * needed after every input; they are cached per protocol, because most packets are probes that no protocol sees.
  */
 final class ProtocolDispatcher {
-    /** The node's services for its protocols. */
-    interface Surroundings extends ProtocolContext {
-        /**
-         * Sends a message of the protocol {@code number}. Returns false if too much waits for the peer's stream
-         * already.
-         */
+    /** The services that the node provides to its protocols. */
+    interface NodeContext extends ProtocolContext {
+        /** Sends a message of the protocol {@code number}. Returns false if the stream's send buffer is full. */
         boolean send(int number, Address to, Encodable message, boolean byStream);
 
         /** Gives this node a new generation. */
-        void renew();
+        void newGeneration();
 
         void publish(Event event);
 
-        void answer(long id, Object result);
+        void complete(long id, Object result);
 
-        void refuse(long id, String reason);
+        void reject(long id, String reason);
     }
 
-    /** Passes inputs to one protocol, performs its effects, and remembers its digest and deadline. */
+    /** Passes inputs to one protocol, performs its effects, and caches its digest and deadline. */
     private final class Runner<M extends Encodable, C> {
-        final int number; // of the protocol on the wire
-        final Function<ByteBuffer, M> decoder; // reads one message, which fills the buffer
+        final String name;
+final int number; // of the protocol on the wire
+        final Function<ByteBuffer, M> decoder; // decodes one message that fills the buffer
         final Protocol<M, C> protocol;
         private final Class<M> messages;
         private final Class<C> commands;
@@ -82,46 +79,46 @@ final class ProtocolDispatcher {
         long nextDeadlineNanos;
         int digest;
 
-        Runner(
-                int number,
+        Runner(String name, int number,
                 Class<M> messages,
                 Class<C> commands,
                 Function<ByteBuffer, M> decoder,
                 Protocol<M, C> protocol) {
-            this.number = number;
+            this.name = name;
+this.number = number;
             this.messages = messages;
             this.commands = commands;
             this.decoder = decoder;
             this.protocol = protocol;
         }
 
-        void received(Address from, Encodable message, Surroundings node) {
-            give(new Input.Received<>(from, messages.cast(message)), node);
+        void onMessage(Address from, Encodable message, NodeContext node) {
+            dispatch(new Input.Received<>(from, messages.cast(message)), node);
         }
 
-        boolean commanded(long id, Command command, Surroundings node) {
+        boolean onCommand(long id, Command command, NodeContext node) {
             if (!commands.isInstance(command)) return false;
-            give(new Input.CommandReceived<>(id, commands.cast(command)), node);
+            dispatch(new Input.CommandReceived<>(id, commands.cast(command)), node);
             return true;
         }
 
-        void give(Input<M, C> input, Surroundings node) {
+        void dispatch(Input<M, C> input, NodeContext node) {
             hadInput = true;
             stale = true;
             nowNanos = node.nowNanos();
-            List<Effect<M>> effects = new ArrayList<>(); // new each time: an effect may cause the next input
+            List<Effect<M>> effects = new ArrayList<>(); // not reused: an effect may trigger a reentrant input
             protocol.handle(input, node, effects);
             for (int i = 0; i < effects.size(); i++) {
                 switch (effects.get(i)) {
                     case Effect.Send<M>(Address to, M message, boolean byStream) -> {
-                        if (!node.send(number, to, message, byStream)) give(new Input.StreamFailed<>(to), node);
+                        if (!node.send(number, to, message, byStream)) dispatch(new Input.StreamFailed<>(to), node);
                     }
                     case Effect.Broadcast<M>(M message) ->
-                        relays.give(new Input.CommandReceived<>(0, new TreeBroadcast.SendToAll(number, message)), node);
-                    case Effect.NewGeneration<M>() -> node.renew();
+                        broadcast.dispatch(new Input.CommandReceived<>(0, new TreeBroadcast.Broadcast(number, message)), node);
+                    case Effect.NewGeneration<M>() -> node.newGeneration();
                     case Effect.Publish<M>(Event event) -> node.publish(event);
-                    case Effect.Complete<M>(long id, Object result) -> node.answer(id, result);
-                    case Effect.Reject<M>(long id, String reason) -> node.refuse(id, reason);
+                    case Effect.Complete<M>(long id, Object result) -> node.complete(id, result);
+                    case Effect.Reject<M>(long id, String reason) -> node.reject(id, reason);
                 }
             }
         }
@@ -129,7 +126,7 @@ final class ProtocolDispatcher {
         void refresh() {
             hadInput = false;
             nextDeadlineNanos = protocol.nextDeadlineNanos();
-            // The number makes protocols with equal digests differ, so that they do not cancel each other.
+            // Multiplying by the number keeps equal digests of two protocols from cancelling out in the XOR.
             digest = protocol.digest(nowNanos) * (0x9E37_79B1 + 2 * number);
         }
     }
@@ -137,71 +134,69 @@ final class ProtocolDispatcher {
     private static final long HEARTBEAT_NANOS = 60_000_000_000L;
     static final int FIRST_NUMBER = 32; // smaller ones belong to membership
 
-    /** All numbers are smaller. */
-    static final int MOST = 48;
+    /** Exclusive upper bound of protocol numbers. */
+    static final int NUMBER_LIMIT = 48;
 
-    private final Runner<?, ?>[] all;
+    private final Runner<?, ?>[] runners;
     private final Runner<TopicMessage, TopicCommand> topics;
     private final Runner<StateMessage, StateCommand> state;
     private final Runner<CoordinateMessage, CoordinateCommand> coordinates;
-    private final Runner<TreeBroadcast.Message, TreeBroadcast.SendToAll> relays;
-    private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[MOST - FIRST_NUMBER];
+    private final Runner<TreeBroadcast.Message, TreeBroadcast.Broadcast> broadcast;
+    private final @Nullable Runner<?, ?>[] byNumber = new Runner<?, ?>[NUMBER_LIMIT - FIRST_NUMBER];
     private long nowNanos; // of the latest input
     private boolean stale = true; // whether digest and deadline may have changed
     private long nextDeadlineNanos;
     private int digest;
 
-    /** Each protocol has its own random generator, so that a new protocol does not change the draws of the others. */
+    /** Splits the random generator per protocol, so that adding one does not change the others' sequences. */
     ProtocolDispatcher(NodeSettings settings, SplittableGenerator random) {
         long gossipNanos = settings.membership().gossipIntervalNanos();
-        ProtocolSettings parts = settings.protocols();
-        TopicSettings trees = new TopicSettings(
+        ProtocolSettings protocols = settings.protocols();
+        TopicSettings topicSettings = new TopicSettings(
                 Math.max(2_000_000, gossipNanos / 100),
-                parts.topicBufferBytes(),
-                parts.historyNanos(),
+                protocols.topicBufferBytes(),
+                protocols.historyNanos(),
                 settings.membership().partialView());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.
-        StateSettings times = new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), parts.stateBytesPerSecond());
-        RumorProtocol rumors = new RumorProtocol(settings.rumors(), parts.historyNanos(), random.split());
+        StateSettings stateSettings = new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond());
+        RumorProtocol rumors = new RumorProtocol(settings.rumors(), protocols.historyNanos(), random.split());
         Aggregator aggregates = new Aggregator(random.split());
         QueryProtocol queries = new QueryProtocol(gossipNanos, random.split());
-        CoordinateProtocol places = new CoordinateProtocol(random.split());
-        StateReplica state = new StateReplica(settings.name(), settings.generation(), times, random.split());
-        if (parts.persistState()) state.enablePersistence();
-        InitialSync caughtUp = new InitialSync(this::marks, this::has);
-        topics = new Runner<>(
-                40,
+        CoordinateProtocol coordinateProtocol = new CoordinateProtocol(random.split());
+        StateReplica state = new StateReplica(settings.name(), settings.generation(), stateSettings, random.split());
+        if (protocols.persistState()) state.enablePersistence();
+        InitialSync initialSync = new InitialSync(this::syncRanges, this::contains);
+        topics = new Runner<>("topic", 40,
                 TopicMessage.class,
                 TopicCommand.class,
                 TopicMessage::decode,
-                new TopicProtocol(settings.name(), settings.generation(), trees));
-        this.state = new Runner<>(33, StateMessage.class, StateCommand.class, StateMessage::decode, state);
+                new TopicProtocol(settings.name(), settings.generation(), topicSettings));
+        this.state = new Runner<>("state", 33, StateMessage.class, StateCommand.class, StateMessage::decode, state);
         coordinates =
-                new Runner<>(43, CoordinateMessage.class, CoordinateCommand.class, CoordinateMessage::decode, places);
-        relays = new Runner<>(
-                TreeBroadcast.NUMBER,
+                new Runner<>("coordinate", 43, CoordinateMessage.class, CoordinateCommand.class, CoordinateMessage::decode, coordinateProtocol);
+        broadcast = new Runner<>("broadcast", TreeBroadcast.NUMBER,
                 TreeBroadcast.Message.class,
-                TreeBroadcast.SendToAll.class,
+                TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
-                new TreeBroadcast(parts.stateBytesPerSecond(), settings.keys() == null));
-        all = new Runner<?, ?>[] {
-            new Runner<>(32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
-            new Runner<>(36, AggregateMessage.class, AggregateCommand.class, AggregateMessage::decode, aggregates),
+                new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
+        runners = new Runner<?, ?>[] {
+            new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
+            new Runner<>("aggregate", 36, AggregateMessage.class, AggregateCommand.class, AggregateMessage::decode, aggregates),
             topics,
-            new Runner<>(42, QueryMessage.class, QueryCommand.class, QueryMessage::decode, queries),
+            new Runner<>("query", 42, QueryMessage.class, QueryCommand.class, QueryMessage::decode, queries),
             coordinates,
-            new Runner<>(45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
+            new Runner<>("rpc", 45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
             this.state,
-            relays,
-            new Runner<>(47, InitialSync.Message.class, InitialSync.Await.class, InitialSync.Message::decode, caughtUp)
+            broadcast,
+            new Runner<>("initial_sync", 47, InitialSync.Message.class, InitialSync.Await.class, InitialSync.Message::decode, initialSync)
         };
-        for (Runner<?, ?> each : all) byNumber[each.number - FIRST_NUMBER] = each;
+        for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
     }
 
     private @Nullable Runner<?, ?> find(int number) {
-        int place = number - FIRST_NUMBER;
-        return place < 0 || place >= byNumber.length ? null : byNumber[place];
+        int index = number - FIRST_NUMBER;
+        return index < 0 || index >= byNumber.length ? null : byNumber[index];
     }
 
     /** Whether a protocol has this number. Other numbers belong to membership or are unknown. */
@@ -216,92 +211,87 @@ final class ProtocolDispatcher {
         return runner.decoder.apply(body);
     }
 
-    /** The same bytes by the name of the protocol: {@code topic}, {@code state} and so on. */
+    /** Converts byte counts indexed by protocol number into a map by protocol name. */
     SortedMap<String, Long> byName(long[] bytes) {
         SortedMap<String, Long> named = new TreeMap<>(Map.of("membership", bytes[0]));
-        for (Runner<?, ?> each : all) {
-            Class<?> around = each.messages.getEnclosingClass();
-            String name =
-                    around == null ? each.messages.getSimpleName().replace("Message", "") : around.getSimpleName();
-            named.put(name.toLowerCase(Locale.ROOT), bytes[each.number]);
-        }
+        for (Runner<?, ?> runner : runners) named.put(runner.name, bytes[runner.number]);
         return named;
     }
 
-    private List<InitialSync.Had> marks() {
-        List<InitialSync.Had> marks = new ArrayList<>();
-        for (Runner<?, ?> each : all)
-            for (SequenceRange mark : each.protocol.syncRanges()) marks.add(new InitialSync.Had(each.number, mark));
-        return marks;
+    private List<InitialSync.ProtocolRange> syncRanges() {
+        List<InitialSync.ProtocolRange> ranges = new ArrayList<>();
+        for (Runner<?, ?> runner : runners)
+            for (SequenceRange range : runner.protocol.syncRanges()) ranges.add(new InitialSync.ProtocolRange(runner.number, range));
+        return ranges;
     }
 
-    private boolean has(InitialSync.Had had) {
-        Runner<?, ?> runner = find(had.number());
-        return runner == null || runner.protocol.contains(had.mark());
+    private boolean contains(InitialSync.ProtocolRange range) {
+        Runner<?, ?> runner = find(range.number());
+        return runner == null || runner.protocol.contains(range.range());
     }
 
     /** The protocol of this class. */
     <P extends Protocol<?, ?>> P get(Class<P> type) {
-        for (Runner<?, ?> each : all) if (type.isInstance(each.protocol)) return type.cast(each.protocol);
-        throw new IllegalArgumentException("no protocol " + type);
+        for (Runner<?, ?> runner : runners) if (type.isInstance(runner.protocol)) return type.cast(runner.protocol);
+        throw new IllegalArgumentException("unknown protocol: " + type);
     }
 
-    void received(int number, Address from, Encodable message, Surroundings node) {
+    void onMessage(int number, Address from, Encodable message, NodeContext node) {
         Runner<?, ?> runner = find(number);
-        if (runner == null) throw new IllegalArgumentException("no protocol " + number);
-        runner.received(from, message, node);
+        if (runner == null) throw new IllegalArgumentException("unknown protocol: " + number);
+        runner.onMessage(from, message, node);
         if (message instanceof TreeBroadcast.Message(Address origin, long length, int inner, Encodable relayed))
-            received(inner, origin, relayed, node);
+            onMessage(inner, origin, relayed, node);
     }
 
     /** Passes a command to its protocol. Returns false if there is none. */
-    boolean commanded(long id, Command command, Surroundings node) {
-        for (Runner<?, ?> each : all) if (each.commanded(id, command, node)) return true;
+    boolean onCommand(long id, Command command, NodeContext node) {
+        for (Runner<?, ?> runner : runners) if (runner.onCommand(id, command, node)) return true;
         return false;
     }
 
-    void tick(Surroundings node) {
+    void tick(NodeContext node) {
         if (nextDeadlineNanos() > node.nowNanos()) return;
-        for (Runner<?, ?> each : all)
-            if (each.nextDeadlineNanos <= node.nowNanos()) each.give(new Input.Tick<>(), node);
+        for (Runner<?, ?> runner : runners)
+            if (runner.nextDeadlineNanos <= node.nowNanos()) runner.dispatch(new Input.Tick<>(), node);
     }
 
-    void slept(long nanos, Surroundings node) {
-        for (Runner<?, ?> each : all) each.give(new Input.ClockJumped<>(nanos), node);
+    void onClockJump(long nanos, NodeContext node) {
+        for (Runner<?, ?> runner : runners) runner.dispatch(new Input.ClockJumped<>(nanos), node);
     }
 
-    /** The node has handled an input. Messages that waited only for its end leave now, without another wakeup. */
-    void send(Surroundings node) {
+    /** Flushes messages that were batched during the current input, which saves a wakeup. */
+    void flush(NodeContext node) {
         if (topics.protocol.nextDeadlineNanos() <= node.nowNanos()) tick(topics, node);
-        if (relays.protocol.nextDeadlineNanos() <= node.nowNanos()) tick(relays, node);
+        if (broadcast.protocol.nextDeadlineNanos() <= node.nowNanos()) tick(broadcast, node);
     }
 
-    private void tick(Runner<?, ?> runner, Surroundings node) {
-        runner.give(new Input.Tick<>(), node);
+    private void tick(Runner<?, ?> runner, NodeContext node) {
+        runner.dispatch(new Input.Tick<>(), node);
     }
 
-    void memberChanged(MembershipEvent event, Surroundings node) {
-        // A storm of joins is the most frequent kind of change. Only these two protocols follow it at once.
+    void onMembershipEvent(MembershipEvent event, NodeContext node) {
+        // Joins are by far the most frequent change, and only these two protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
-        for (Runner<?, ?> each : all)
-            if (!isJoin || each == topics || each == state) each.give(new Input.MembershipChanged<>(event), node);
+        for (Runner<?, ?> runner : runners)
+            if (!isJoin || runner == topics || runner == state) runner.dispatch(new Input.MembershipChanged<>(event), node);
     }
 
-    void differs(Address peer, Surroundings node) {
-        for (Runner<?, ?> each : all) each.give(new Input.DigestMismatch<>(peer), node);
+    void onDigestMismatch(Address peer, NodeContext node) {
+        for (Runner<?, ?> runner : runners) runner.dispatch(new Input.DigestMismatch<>(peer), node);
     }
 
-    void broken(Address peer, Surroundings node) {
-        for (Runner<?, ?> each : all) each.give(new Input.StreamFailed<>(peer), node);
+    void onStreamFailed(Address peer, NodeContext node) {
+        for (Runner<?, ?> runner : runners) runner.dispatch(new Input.StreamFailed<>(peer), node);
     }
 
-    void probing(Address peer, Surroundings node) {
-        coordinates.give(new Input.BeforeProbe<>(peer), node);
+    void beforeProbe(Address peer, NodeContext node) {
+        coordinates.dispatch(new Input.BeforeProbe<>(peer), node);
     }
 
-    void measured(Member member, long roundTripNanos, Surroundings node) {
-        coordinates.give(new Input.RttMeasured<>(member, roundTripNanos), node);
-        topics.give(new Input.RttMeasured<>(member, roundTripNanos), node);
+    void onRttMeasured(Member member, long roundTripNanos, NodeContext node) {
+        coordinates.dispatch(new Input.RttMeasured<>(member, roundTripNanos), node);
+        topics.dispatch(new Input.RttMeasured<>(member, roundTripNanos), node);
     }
 
     long nextDeadlineNanos() {
@@ -309,7 +299,7 @@ final class ProtocolDispatcher {
         return nextDeadlineNanos;
     }
 
-    /** A digest over all protocols. A protocol without any state does not change it. */
+    /** Returns the combined digest of all protocols. A protocol without state does not affect it. */
     int digest() {
         refresh();
         return digest;
@@ -320,10 +310,10 @@ final class ProtocolDispatcher {
         stale = false;
         nextDeadlineNanos = Long.MAX_VALUE;
         digest = 0;
-        for (Runner<?, ?> each : all) {
-            if (each.hadInput) each.refresh();
-            nextDeadlineNanos = Math.min(nextDeadlineNanos, each.nextDeadlineNanos);
-            digest ^= each.digest;
+        for (Runner<?, ?> runner : runners) {
+            if (runner.hadInput) runner.refresh();
+            nextDeadlineNanos = Math.min(nextDeadlineNanos, runner.nextDeadlineNanos);
+            digest ^= runner.digest;
         }
     }
 }

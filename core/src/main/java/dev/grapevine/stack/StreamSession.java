@@ -10,83 +10,86 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Binds each packet of a connection to its place there, so that no recorded packet opens elsewhere. The accepting side
- * first sends a greeting with a new number and the ids of its keys. The other side's first packet adds a new number
- * too. In clear there is no greeting.
+ * Encrypts the packets of one TCP connection and binds each to its position in it, so that a recorded packet cannot be
+ * replayed elsewhere. The accepting side first sends a hello with a fresh nonce and its key ids; the initiator's first
+ * packet contributes a second nonce. Plaintext connections have no hello.
  */
 public final class StreamSession {
     private final Envelope envelope;
-    private final boolean ours;
+    private final boolean isInitiator;
     private boolean ready;
-    private long bond;
+    private long sessionId;
     private int keyId = -1;
     private int sent;
     private int received;
 
-    /** For the side that opened the connection. */
+    /** Creates the initiator's side. */
     public StreamSession(Envelope envelope) {
         this.envelope = envelope;
-        this.ours = true;
+        this.isInitiator = true;
         this.ready = !envelope.isEncrypted();
     }
 
-    /** For the side that accepted it; {@code greeting} is a new number. */
-    StreamSession(Envelope envelope, long greeting) {
+    /** Creates the accepting side; {@code hello} is a fresh nonce. */
+    StreamSession(Envelope envelope, long hello) {
         this.envelope = envelope;
-        this.ours = false;
+        this.isInitiator = false;
         this.ready = true;
-        this.bond = greeting;
+        this.sessionId = hello;
     }
 
-    /** Whether packets may be sent, since the greeting has arrived. */
+    /** Returns whether packets may be sent, which requires the peer's hello. */
     public boolean isReady() {
         return ready;
     }
 
-    /** The greeting as a frame, to send at once. There is none in clear. */
-    ByteBuffer greeting() {
-        byte[] greeting = envelope.hello(bond);
-        ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + greeting.length);
-        return frame.putInt(greeting.length).put(greeting).flip();
+    /** Returns the hello frame, to be sent first on an encrypted connection. */
+    ByteBuffer hello() {
+        byte[] hello = envelope.hello(sessionId);
+        ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + hello.length);
+        return frame.putInt(hello.length).put(hello).flip();
     }
 
-    /** Reads the peer's greeting. */
-    public void onHello(ByteBuffer greeting) {
-        bond = envelope.readHello(greeting);
+    /** Handles the peer's hello. */
+    public void onHello(ByteBuffer hello) {
+        sessionId = envelope.readHello(hello);
         List<Integer> ids = new ArrayList<>();
-        while (greeting.hasRemaining()) ids.add(Wire.u8(greeting));
+        while (hello.hasRemaining()) ids.add(Wire.u8(hello));
         keyId = envelope.commonKeyId(ids);
         ready = true;
     }
 
-    /** The next packet as a frame, in a buffer of {@code effects}. The opener's first one has no messages. */
-    public ByteBuffer encodeFrame(Effects effects, TypedMessage... parts) {
+    /**
+     * Encodes the next packet as a frame, in a buffer from {@code effects}. The initiator's first packet has no
+     * messages.
+     */
+    public ByteBuffer encodeFrame(Effects effects, TypedMessage... messages) {
         int length = envelope.overheadBytes();
-        for (TypedMessage part : parts) length += part.sizeBytes();
+        for (TypedMessage message : messages) length += message.sizeBytes();
         ByteBuffer frame = effects.buffer(FrameDecoder.HEADER_BYTES + length);
         envelope.beginPacket(frame.position(FrameDecoder.HEADER_BYTES));
-        for (TypedMessage part : parts) part.put(frame);
-        envelope.finishPacket(frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, place(sent++, ours), keyId);
-        if (ours && sent == 1) join(frame, FrameDecoder.HEADER_BYTES);
+        for (TypedMessage message : messages) message.put(frame);
+        envelope.finishPacket(frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, bindingOf(sent++, isInitiator), keyId);
+        if (isInitiator && sent == 1) mixInNonce(frame, FrameDecoder.HEADER_BYTES);
         return frame.putInt(0, frame.position() - FrameDecoder.HEADER_BYTES).flip();
     }
 
-    /** Opens the peer's next packet; see {@link Envelope#body(ByteBuffer, long)}. */
+    /** Decrypts the peer's next packet; see {@link Envelope#body(ByteBuffer, long)}. */
     public ByteBuffer decode(ByteBuffer packet) {
-        ByteBuffer body = envelope.body(packet, place(received, !ours));
-        if (!ours && received == 0) {
-            join(packet, packet.position());
+        ByteBuffer body = envelope.body(packet, bindingOf(received, !isInitiator));
+        if (!isInitiator && received == 0) {
+            mixInNonce(packet, packet.position());
             if (envelope.isEncrypted()) keyId = envelope.keyId(packet);
         }
         received++;
         return body;
     }
 
-    private void join(ByteBuffer first, int start) {
-        if (envelope.isEncrypted()) bond = Hash.join(bond, envelope.packetId(first, start));
+    private void mixInNonce(ByteBuffer first, int start) {
+        if (envelope.isEncrypted()) sessionId = Hash.join(sessionId, envelope.packetId(first, start));
     }
 
-    private long place(int index, boolean byOpener) {
-        return Hash.join(bond, 2L * index + (byOpener ? 1 : 0));
+    private long bindingOf(int index, boolean byInitiator) {
+        return Hash.join(sessionId, 2L * index + (byInitiator ? 1 : 0));
     }
 }

@@ -18,32 +18,31 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings small messages of other protocols to all members, see {@link Protocol.Effect.Broadcast}. Every member has a
- * position on a ring, the hash of its address. Each message says how long a part of the ring its receiver is responsible
- * for, from its own position on. The receiver divides this part among a few members there. So members need no common
- * view and keep no state. Each hop shortens the part, so a message ends after a logarithmic number of hops, even if
- * members disagree on an address and so on a position.
+ * Broadcasts small messages of other protocols to all members; see {@link Protocol.Effect.Broadcast}. Members are
+ * placed on a hash ring by address. Each message assigns its receiver an arc of the ring, starting at the receiver's
+ * position, and the receiver splits that arc among a few members in it. This needs neither a common view nor any state.
+ * Every hop shortens the arc, so a broadcast terminates after O(log N) hops even if members disagree about an address.
  *
- * <p>In a cluster without a key anybody can forge such a message, and one costs a packet for each member. So a node there
- * passes messages on for members only, and in any cluster only so many bytes a second.
+ * <p>In a plaintext cluster anyone can forge a broadcast, which costs one packet per member. So a plaintext node
+ * forwards only for known members, and every node rate-limits forwarding.
  */
-final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadcast.SendToAll> {
+final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadcast.Broadcast> {
     static final int NUMBER = 46;
 
     private static final int BRANCHES = 8;
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final long PACKET_NANOS = 1_000_000; // messages of this time share packets
-    private static final long WHOLE_RING = -1; // without the position of this node itself, unsigned
+    private static final long PACKET_NANOS = 1_000_000; // batching interval
+    private static final long WHOLE_RING = -1; // unsigned; excludes this node's own position
 
-    /** Sends a message of the protocol {@code number}; has no answer. */
-    record SendToAll(int number, Encodable message) {}
+    /** Broadcasts a message of the protocol {@code number}. Never completes. */
+    record Broadcast(int number, Encodable message) {}
 
     /**
      * A message of the protocol {@code number}, for all members at the next {@code length} positions after the
      * receiver's, unsigned.
      */
     record Message(Address origin, long length, int number, Encodable message) implements Encodable {
-        /** Reads what {@link #visitFields} writes; {@code decoder} reads a message of a protocol. */
+        /** Decodes what {@link #visitFields} writes; {@code decoder} decodes the inner message. */
         static Message decode(ByteBuffer from, BiFunction<Integer, ByteBuffer, Encodable> decoder) {
             int start = from.position();
             int number = Wire.u8(from);
@@ -64,45 +63,47 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
 
     private final Map<Address, List<Message>> outbox = new LinkedHashMap<>(); // messages to one peer share packets
     private final long bytesPerSecond;
-    private final boolean clear;
+    private final boolean plaintext;
     private long outboxNanos = Long.MAX_VALUE;
-    private long nextPacketNanos = Long.MIN_VALUE; // when the next ones may leave
+    private long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next batch
     private long secondNanos;
-    private long passedBytes; // since then, for others
+    private long forwardedBytes; // in the current second
 
     /**
-     * @param bytesPerSecond most bytes passed on for others
-     * @param clear whether the cluster has no key, so that strangers can send such messages too
+     * Creates the protocol.
+     *
+     * @param bytesPerSecond rate limit for forwarding
+     * @param plaintext whether the cluster is unencrypted, so that senders are not authenticated
      */
-    TreeBroadcast(long bytesPerSecond, boolean clear) {
-        this.clear = clear;
+    TreeBroadcast(long bytesPerSecond, boolean plaintext) {
+        this.plaintext = plaintext;
         this.bytesPerSecond = bytesPerSecond;
     }
 
     @Override
-    public void handle(Input<Message, SendToAll> input, ProtocolContext moment, List<Effect<Message>> effects) {
-        Address self = moment.self().address();
+    public void handle(Input<Message, Broadcast> input, ProtocolContext context, List<Effect<Message>> effects) {
+        Address self = context.self().address();
         switch (input) {
-            case Input.CommandReceived<Message, SendToAll>(long id, SendToAll(int number, Encodable message)) ->
-                divide(new Message(self, WHOLE_RING, number, message), moment);
-            case Input.Received<Message, SendToAll>(Address from, Message message) -> {
-                if (moment.nowNanos() - secondNanos >= SECOND_NANOS) {
-                    secondNanos = moment.nowNanos();
-                    passedBytes = 0;
+            case Input.CommandReceived<Message, Broadcast>(long id, Broadcast(int number, Encodable message)) ->
+                forward(new Message(self, WHOLE_RING, number, message), context);
+            case Input.Received<Message, Broadcast>(Address from, Message message) -> {
+                if (context.nowNanos() - secondNanos >= SECOND_NANOS) {
+                    secondNanos = context.nowNanos();
+                    forwardedBytes = 0;
                 }
-                // With a key, a member may also send from behind a gateway, whose address is in no list.
-                if (passedBytes < bytesPerSecond
-                        && (!clear || moment.snapshot().livePeers().contains(from)))
-                    passedBytes += (long) divide(message, moment) * message.sizeBytes();
+                // In an encrypted cluster, a member may also send from behind a NAT whose address is in no member list.
+                if (forwardedBytes < bytesPerSecond
+                        && (!plaintext || context.snapshot().livePeers().contains(from)))
+                    forwardedBytes += (long) forward(message, context) * message.sizeBytes();
             }
-            case Input.Tick<Message, SendToAll>() -> {
-                if (moment.nowNanos() < outboxNanos) return;
+            case Input.Tick<Message, Broadcast>() -> {
+                if (context.nowNanos() < outboxNanos) return;
                 outbox.forEach((to, messages) -> {
                     for (Message message : messages) effects.add(new Effect.Send<>(to, message));
                 });
                 outbox.clear();
                 outboxNanos = Long.MAX_VALUE;
-                nextPacketNanos = moment.nowNanos() + PACKET_NANOS;
+                nextPacketNanos = context.nowNanos() + PACKET_NANOS;
             }
             default -> {}
         }
@@ -118,21 +119,20 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
     }
 
     /**
-     * Sends a message to the first member in each of several equal parts of the receiver's part of the ring. Returns how
-     * many there are.
+     * Splits the message's arc into equal parts and sends it to the first member in each. Returns the number of copies.
      */
-    private int divide(Message message, ProtocolContext moment) {
-        long start = position(moment.self().address());
+    private int forward(Message message, ProtocolContext context) {
+        long start = position(context.self().address());
         long length = message.length();
         if (length == 0) return 0;
         int copies = 0;
-        long part = Long.divideUnsigned(length, BRANCHES) + 1;
+        long partLength = Long.divideUnsigned(length, BRANCHES) + 1;
         @Nullable Address[] first = new Address[BRANCHES];
         long[] nearest = new long[BRANCHES];
-        for (Address peer : moment.snapshot().livePeers()) {
+        for (Address peer : context.snapshot().livePeers()) {
             long ahead = position(peer) - start - 1;
             if (Long.compareUnsigned(ahead, length) >= 0) continue;
-            int branch = (int) Long.divideUnsigned(ahead, part);
+            int branch = (int) Long.divideUnsigned(ahead, partLength);
             if (first[branch] != null && Long.compareUnsigned(ahead, nearest[branch]) >= 0) continue;
             first[branch] = peer;
             nearest[branch] = ahead;
@@ -142,8 +142,8 @@ final class TreeBroadcast implements Protocol<TreeBroadcast.Message, TreeBroadca
             Address to = first[branch];
             if (to == null) continue;
             copies++;
-            if (outbox.isEmpty()) outboxNanos = Math.max(moment.nowNanos(), nextPacketNanos);
-            outbox.computeIfAbsent(to, none -> new ArrayList<>())
+            if (outbox.isEmpty()) outboxNanos = Math.max(context.nowNanos(), nextPacketNanos);
+            outbox.computeIfAbsent(to, key -> new ArrayList<>())
                     .add(new Message(message.origin(), end - nearest[branch] - 1, message.number(), message.message()));
             end = nearest[branch];
         }

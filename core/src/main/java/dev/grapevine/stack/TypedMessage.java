@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * A message with its type. The body of a packet is a sequence of these: the type, the length of the rest as a varint,
- * and the fields. The types of a protocol's messages are its number, those of membership lie below.
+ * A message with its wire type. A packet body is a sequence of these in TLV form: type, varint length, fields. A
+ * protocol's messages use its number as their type; membership uses the types below those.
  */
 public record TypedMessage(int type, Encodable message) {
     static TypedMessage of(Message message) {
@@ -30,8 +30,8 @@ public record TypedMessage(int type, Encodable message) {
     }
 
     /**
-     * Passes the fields and the type of each message to {@code each}. Until that returns, the buffer ends with the
-     * fields. Unknown fields of a newer version are skipped.
+     * Passes each message's fields and type to {@code consumer}, with the buffer limited to that message. Unknown
+     * trailing fields from a newer version are skipped.
      */
     public static void forEach(ByteBuffer body, ObjIntConsumer<ByteBuffer> consumer) {
         int end = body.limit();

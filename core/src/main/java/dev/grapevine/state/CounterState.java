@@ -9,28 +9,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters that go up and down (PN-counters). A counter is a collection with one key per node that ever counted, and
- * only that node writes the key. The value is the sum over all nodes.
+ * The PN-counter CRDT. A counter is a collection with one key per node that ever changed it, written only by that node.
+ * Its value is the sum over all keys.
  *
- * <p>A node stores separate sums for its last few processes and one sum for all earlier ones. If two copies of a sum
- * differ, the larger one counts. So a restarted node continues from the sums it knows, and adds older ones when they
- * arrive.
+ * <p>A node keeps separate totals for its last few generations and one for all earlier ones. Totals merge by maximum.
+ * So a restarted node continues from the totals that it knows, and adds older ones when they arrive.
  */
 public final class CounterState {
-    /** Largest step of one call. */
+    /** Maximum magnitude of one increment. */
     public static final long MAX_STEP = 1L << 40;
 
-    private static final int LIVES = 3;
+    private static final int MAX_GENERATIONS = 3;
 
-    private record Sum(long added, long taken) {
+    private record Sum(long increments, long decrements) {
         static final Sum NONE = new Sum(0, 0);
 
         Sum max(Sum other) {
-            return new Sum(Math.max(added, other.added), Math.max(taken, other.taken));
+            return new Sum(Math.max(increments, other.increments), Math.max(decrements, other.decrements));
         }
 
         Sum plus(Sum other) {
-            return new Sum(plus(added, other.added), plus(taken, other.taken));
+            return new Sum(plus(increments, other.increments), plus(decrements, other.decrements));
         }
 
         private static long plus(long sum, long more) {
@@ -38,30 +37,30 @@ public final class CounterState {
         }
     }
 
-    /** The counts of one node: a sum for each of its last processes, and one for all up to generation {@code past}. */
-    private static final class Part {
-        long past;
-        Sum earlier = Sum.NONE;
-        final TreeMap<Long, Sum> lives = new TreeMap<>();
+    /** One node's totals: one per recent generation, and one for all generations up to {@code foldedUpTo}. */
+    private static final class NodeTotals {
+        long foldedUpTo;
+        Sum folded = Sum.NONE;
+        final TreeMap<Long, Sum> byGeneration = new TreeMap<>();
 
-        static Part of(@Nullable Entry entry) {
-            Part all = new Part();
+        static NodeTotals of(@Nullable Entry entry) {
+            NodeTotals merged = new NodeTotals();
             if (entry != null)
-                for (Sibling each : entry.siblings()) all.join(read(each.value().bytes()));
-            return all;
+                for (Sibling each : entry.siblings()) merged.join(read(each.value().bytes()));
+            return merged;
         }
 
-        // A peer may send invalid bytes. They count as zero.
-        private static Part read(byte[] bytes) {
-            Part part = new Part();
+        // Decodes the totals. Invalid bytes from a peer count as zero.
+        private static NodeTotals read(byte[] bytes) {
+            NodeTotals totals = new NodeTotals();
             try {
                 ByteBuffer from = ByteBuffer.wrap(bytes);
-                part.past = Wire.varint(from, Origin.MAX_GENERATION);
-                part.earlier = sum(from);
-                while (from.hasRemaining()) part.lives.put(Wire.varint(from, Origin.MAX_GENERATION), sum(from));
-                return part;
+                totals.foldedUpTo = Wire.varint(from, Origin.MAX_GENERATION);
+                totals.folded = sum(from);
+                while (from.hasRemaining()) totals.byGeneration.put(Wire.varint(from, Origin.MAX_GENERATION), sum(from));
+                return totals;
             } catch (MalformedPacketException e) {
-                return new Part();
+                return new NodeTotals();
             }
         }
 
@@ -69,39 +68,39 @@ public final class CounterState {
             return new Sum(Wire.varint(from, Long.MAX_VALUE), Wire.varint(from, Long.MAX_VALUE));
         }
 
-        private void join(Part other) {
-            if (other.past == past) earlier = earlier.max(other.earlier);
-            else if (other.past > past) earlier = other.earlier;
-            past = Math.max(past, other.past);
-            other.lives.forEach((life, sum) -> lives.merge(life, sum, Sum::max));
-            lives.headMap(past, true).clear();
+        private void join(NodeTotals other) {
+            if (other.foldedUpTo == foldedUpTo) folded = folded.max(other.folded);
+            else if (other.foldedUpTo > foldedUpTo) folded = other.folded;
+            foldedUpTo = Math.max(foldedUpTo, other.foldedUpTo);
+            other.byGeneration.forEach((generation, sum) -> byGeneration.merge(generation, sum, Sum::max));
+            byGeneration.headMap(foldedUpTo, true).clear();
         }
 
-        void add(long life, Sum step) {
-            if (life > past) lives.merge(life, step, Sum::plus);
-            else earlier = earlier.plus(step); // the clock was set back
-            while (lives.size() > LIVES) {
-                Map.Entry<Long, Sum> oldest = lives.pollFirstEntry();
-                past = oldest.getKey();
-                earlier = earlier.plus(oldest.getValue());
+        void add(long generation, Sum step) {
+            if (generation > foldedUpTo) byGeneration.merge(generation, step, Sum::plus);
+            else folded = folded.plus(step); // the clock was set back
+            while (byGeneration.size() > MAX_GENERATIONS) {
+                Map.Entry<Long, Sum> oldest = byGeneration.pollFirstEntry();
+                foldedUpTo = oldest.getKey();
+                folded = folded.plus(oldest.getValue());
             }
         }
 
         Sum total() {
-            Sum total = earlier;
-            for (Sum each : lives.values()) total = total.plus(each);
+            Sum total = folded;
+            for (Sum sum : byGeneration.values()) total = total.plus(sum);
             return total;
         }
 
         byte[] bytes() {
             Fields out = Fields.growingWriter();
-            write(out, past, earlier);
-            lives.forEach((life, sum) -> write(out, life, sum));
+            write(out, foldedUpTo, folded);
+            byGeneration.forEach((generation, sum) -> write(out, generation, sum));
             return out.toByteArray();
         }
 
-        private static void write(Fields out, long life, Sum sum) {
-            for (long each : new long[] {life, sum.added, sum.taken}) out.varint(each);
+        private static void write(Fields out, long generation, Sum sum) {
+            for (long number : new long[] {generation, sum.increments, sum.decrements}) out.varint(number);
         }
     }
 
@@ -111,21 +110,21 @@ public final class CounterState {
         return StateKey.shared(Namespaces.counter(counter), node);
     }
 
-    /** The counter's value in this store, 0 if nobody has counted. */
+    /** Returns the counter's value in this store; 0 if it was never changed. */
     public static long value(StateStore store, String counter) {
         long value = 0;
-        for (Entry each :
+        for (Entry entry :
                 Namespaces.entriesOf(store, Namespaces.counter(counter)).values()) {
-            Sum total = Part.of(each).total();
-            value += total.added - total.taken;
+            Sum total = NodeTotals.of(entry).total();
+            value += total.increments - total.decrements;
         }
         return value;
     }
 
-    /** The node's new entry value after its process {@code generation} added {@code by}. */
-    static byte[] add(@Nullable Entry part, long generation, long by) {
-        Part sums = Part.of(part);
-        sums.add(generation, by >= 0 ? new Sum(by, 0) : new Sum(0, -by));
+    /** Returns the node's new entry value after {@code generation} added {@code delta}. */
+    static byte[] add(@Nullable Entry totals, long generation, long delta) {
+        NodeTotals sums = NodeTotals.of(totals);
+        sums.add(generation, delta >= 0 ? new Sum(delta, 0) : new Sum(0, -delta));
         return sums.bytes();
     }
 }

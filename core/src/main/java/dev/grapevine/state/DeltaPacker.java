@@ -10,65 +10,67 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Packs updates into messages within a byte budget. The origin with the most pending updates goes first ("scuttlebutt
- * depth", van Renesse et al., LADIS 2008: best for staleness and for the number of stale entries). From each origin a
- * message takes a prefix in the order of versions.
+ * Packs updates into messages within a byte budget. The origin with the most pending updates goes first
+ * ("scuttle-depth", van Renesse et al., LADIS 2008: best for staleness and for the number of stale entries). Each
+ * origin contributes a prefix of its updates in version order.
  */
 final class DeltaPacker {
-    /** From this many datagrams on, larger messages by stream are cheaper. */
-    static final int MANY = 8;
+    /** Beyond this many datagrams, larger messages over TCP are cheaper. */
+    static final int MAX_DATAGRAMS = 8;
 
-    private static final StateMessage EXAMPLE = new StateMessage.Delta(List.of(), false);
-    private static final int MOST_COUNTED = 1024;
+    private static final StateMessage PROTOTYPE = new StateMessage.Delta(List.of(), false);
+    private static final int MAX_COUNTED = 1024;
     private static final int BULK_BYTES = 64 << 10;
-    private static final int END_BYTES = 32; // of a segment and a message
+    private static final int TRAILER_BYTES = 32; // trailer of a segment and a message
 
     private final StateStore store;
     private final int datagramBytes;
-    private final boolean toAll;
+    private final boolean broadcast;
     private final List<Encoded> packed = new ArrayList<>();
-    private final Set<StateKey> sent = new HashSet<>(); // keys of several origins, sent once per message
+    private final Set<StateKey> sent = new HashSet<>(); // keys with several origins are sent once per message
     private Fields out = Fields.growingWriter();
     private boolean isEmpty = true; // the present message has no items
-    private long left;
+    private long remainingBytes;
 
     /** An origin whose updates above {@code from} a peer lacks. */
-    record Wanted(OriginLog log, long from, int pending) {
-        Wanted(OriginLog log, long from) {
+    record Backlog(OriginLog log, long from, int pending) {
+        Backlog(OriginLog log, long from) {
             this(log, from, pending(log, from));
         }
 
         private static int pending(OriginLog log, long from) {
             int count = 0;
-            for (var slots = log.after(from).keySet().iterator(); slots.hasNext() && count < MOST_COUNTED; count++)
+            for (var slots = log.after(from).keySet().iterator(); slots.hasNext() && count < MAX_COUNTED; count++)
                 slots.next();
             return count;
         }
     }
 
     /**
-     * @param datagramBytes most bytes of a message, unless there are many
-     * @param toAll whether all members get these messages
+     * Creates a packer.
+     *
+     * @param datagramBytes maximum message size, until there are more than {@link #MAX_DATAGRAMS}
+     * @param broadcast whether the messages go to all members
      */
-    DeltaPacker(StateStore store, int datagramBytes, boolean toAll) {
+    DeltaPacker(StateStore store, int datagramBytes, boolean broadcast) {
         this.store = store;
         this.datagramBytes = datagramBytes;
-        this.toAll = toAll;
+        this.broadcast = broadcast;
         begin();
     }
 
     /**
-     * Packs messages for a peer. The last one shows whether there is more.
+     * Packs messages for a peer. The last one says whether there is more.
      *
-     * @param budgetBytes most bytes of all messages; one update always fits
-     * @return whether everything fitted
+     * @param budgetBytes maximum total size; at least one update is always packed
+     * @return whether everything fit
      */
-    boolean pack(List<Wanted> wanted, long budgetBytes) {
-        List<Wanted> deepest = new ArrayList<>(wanted);
-        deepest.sort(Comparator.comparingInt(each -> -each.pending()));
-        left = budgetBytes;
-        for (Wanted each : deepest) {
-            if (pack(each)) continue;
+    boolean pack(List<Backlog> backlog, long budgetBytes) {
+        List<Backlog> deepest = new ArrayList<>(backlog);
+        deepest.sort(Comparator.comparingInt(next -> -next.pending()));
+        remainingBytes = budgetBytes;
+        for (Backlog next : deepest) {
+            if (pack(next)) continue;
             flush(true);
             return false;
         }
@@ -77,13 +79,13 @@ final class DeltaPacker {
     }
 
     private void begin() {
-        out.u8(Fields.typeTagOf(EXAMPLE, StateMessage.Examples.ALL));
-        out.flag(toAll);
+        out.u8(Fields.typeTagOf(PROTOTYPE, StateMessage.Examples.ALL));
+        out.flag(broadcast);
     }
 
     private void begin(OriginLog log, long from) {
         out.flag(true);
-        log.origin.pass(out);
+        log.origin.visitFields(out);
         out.varint(from, 0, Origin.MAX_VERSION);
     }
 
@@ -92,55 +94,58 @@ final class DeltaPacker {
     }
 
     /** Packs what a peer lacks of one origin. Returns false if the budget was too small. */
-    private boolean pack(Wanted wanted) {
-        OriginLog log = wanted.log;
-        long from = wanted.from;
+    private boolean pack(Backlog backlog) {
+        OriginLog log = backlog.log;
+        long from = backlog.from;
         long before = from;
-        int within = 0; // items up to the clock
+        int itemsUpToClock = 0; // items up to the clock
         begin(log, from);
         for (Map.Entry<Long, StateKey> slot : log.after(from).entrySet()) {
             long version = slot.getKey();
             int start = out.position();
             int origins = out.internedCount();
             Entry entry = put(log.origin, slot.getValue(), version, before);
-            if (out.position() - start > left && !(isEmpty && packed.isEmpty())) {
+            if (out.position() - start > remainingBytes && !(isEmpty && packed.isEmpty())) {
                 out.truncate(start, origins);
-                end(log, from, version - 1, within);
+                end(log, from, version - 1, itemsUpToClock);
                 return false;
             }
-            int most = (packed.size() < MANY ? datagramBytes : BULK_BYTES) - END_BYTES;
-            if (out.position() > most && !isEmpty) {
+            int maxBytes = (packed.size() < MAX_DATAGRAMS ? datagramBytes : BULK_BYTES) - TRAILER_BYTES;
+            if (out.position() > maxBytes && !isEmpty) {
                 out.truncate(start, origins);
-                end(log, from, version - 1, within);
+                end(log, from, version - 1, itemsUpToClock);
                 flush(false);
                 from = Math.min(log.clock, version - 1);
-                within = 0;
+                itemsUpToClock = 0;
                 begin(log, from);
                 start = out.position();
                 entry = put(log.origin, slot.getValue(), version, from);
             }
-            left -= out.position() - start;
+            remainingBytes -= out.position() - start;
             if (entry.context().size() > 1) sent.add(slot.getValue());
-            if (version <= log.clock) within++;
+            if (version <= log.clock) itemsUpToClock++;
             isEmpty = false;
             before = version;
         }
-        end(log, from, Long.MAX_VALUE, within);
+        end(log, from, Long.MAX_VALUE, itemsUpToClock);
         return true;
     }
 
     private Entry put(Origin origin, StateKey key, long version, long before) {
         Entry entry = store.known(key);
-        new Segment.Item(version, key, sent.contains(key) ? null : entry).pass(out, origin, before);
+        new Segment.Item(version, key, sent.contains(key) ? null : entry).visitFields(out, origin, before);
         return entry;
     }
 
-    /** {@code last} is the version before the cut, {@link Long#MAX_VALUE} if there is none. */
-    private void end(OriginLog log, long from, long last, int within) {
+    /**
+     * Ends a segment; {@code last} is the last version before the truncation, or {@link Long#MAX_VALUE} if there is
+     * none.
+     */
+    private void end(OriginLog log, long from, long last, int itemsUpToClock) {
         long to = Math.max(from, Math.min(last, log.clock));
         long need = log.complete >= to && to >= log.need ? 0 : log.need;
-        // A later version replaced each one without a slot. That later version may lie anywhere after the cut.
-        if (last != Long.MAX_VALUE && within < to - from) need = Math.max(need, log.last());
+        // A version without a slot was overwritten by a later one, which may lie anywhere after the truncation.
+        if (last != Long.MAX_VALUE && itemsUpToClock < to - from) need = Math.max(need, log.last());
         Segment.end(out, to - from, need > to ? need : 0, log.collected);
     }
 

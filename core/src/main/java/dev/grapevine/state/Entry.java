@@ -9,12 +9,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one key: its concurrent values (siblings), and a version vector of every write that they include or
+ * The state of one key: its concurrent values (siblings) and a version vector of every write that they include or
  * replaced. This is a dotted version vector set (Preguiça et al., "Dotted Version Vectors", 2012). An entry without
  * siblings is a tombstone. Immutable.
  *
- * <p>Merging is a join: commutative, associative and idempotent. Counters, sets, registers and maps are all views on
- * entries and need no other merge.
+ * <p>It is a CRDT: merging is commutative, associative and idempotent. Counters, sets, registers and maps are all views
+ * over entries and need no other merge.
  *
  * @param context covers every sibling
  * @param siblings ascending by dot
@@ -23,15 +23,15 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     static final Entry ABSENT = new Entry(VersionVector.EMPTY, List.of());
 
     /**
-     * The updates that a node has completed. If it completed a sibling's update but lacks the sibling, the value was
-     * replaced.
+     * The updates that a node has completed. If it completed a sibling's update but lacks the sibling, that value was
+     * overwritten.
      */
     @FunctionalInterface
     interface Seen {
         boolean covers(Origin origin, long version);
     }
 
-    // A record's own methods are slow until the JVM has compiled their callers for good.
+    // Hot path: the generated method is slow until its callers are fully JIT-compiled.
     @Override
     public boolean equals(Object other) {
         return this == other
@@ -43,115 +43,118 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return 31 * context.hashCode() + siblings.hashCode();
     }
 
-    Entry pass(Fields f, StateKey key) {
-        return pass(f, key, context.pass(f));
+    Entry visitFields(Fields f, StateKey key) {
+        return visitFields(f, key, context.visitFields(f));
     }
 
-    /** Passes the siblings of an entry with this past. */
-    Entry pass(Fields f, StateKey key, VersionVector past) {
-        // A fact has one origin, of its owner. A shared entry has only writers of shared entries.
-        for (int i = 0; i < past.size() && f.isReading(); i++)
-            f.check(past.origin(i).node().equals(key.owner()) && (key.isShared() || past.size() == 1));
-        List<Sibling> all =
-                f.list(siblings, Integer.MAX_VALUE, 4, Sibling.EXAMPLE, (each, same) -> each.pass(f, key, past));
+    /** Visits the siblings of an entry with this version vector. */
+    Entry visitFields(Fields f, StateKey key, VersionVector vector) {
+        // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
+        for (int i = 0; i < vector.size() && f.isReading(); i++)
+            f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
+        List<Sibling> visited =
+                f.list(siblings, Integer.MAX_VALUE, 4, Sibling.PROTOTYPE, (sibling, fields) -> sibling.visitFields(f, key, vector));
         if (!f.isReading()) return this;
-        for (int i = 1; i < all.size(); i++) f.check(all.get(i - 1).compareTo(all.get(i)) < 0);
-        return new Entry(past, List.copyOf(all));
+        for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
+        return new Entry(vector, List.copyOf(visited));
     }
 
-    /** Whether the key was removed, so that only the memory of the removal is left. */
+    /** Returns whether the key was deleted and only its version vector remains. */
     public boolean isTombstone() {
         return siblings.isEmpty();
     }
 
-    /** Whether this is just one write without a time, with this version. */
-    boolean isOnly(long version) {
-        Sibling only = only();
-        return only != null && only.version() == version && only.timestamp() == 0;
+    /** Returns whether this entry is a single write with this version and no timestamp. */
+    boolean isSingleWrite(long version) {
+        Sibling single = singleWrite();
+        return single != null && single.version() == version && single.timestamp() == 0;
     }
 
-    /** The write that is all of this entry; null if there is more. */
+    /** Returns the entry's only write; null if it has more history than that. */
     @Nullable
-    Sibling only() {
+    Sibling singleWrite() {
         if (context.size() != 1 || siblings.size() != 1) return null;
-        Sibling only = siblings.getFirst();
-        return context.version(0) == only.version() ? only : null;
+        Sibling single = siblings.getFirst();
+        return context.version(0) == single.version() ? single : null;
     }
 
-    /** An entry of just one write. */
-    static Entry of(Sibling only) {
-        return new Entry(VersionVector.of(only.origin(), only.version()), List.of(only));
+    /** Returns an entry that consists of one write. */
+    static Entry side(Sibling single) {
+        return new Entry(VersionVector.of(single.origin(), single.version()), List.of(single));
     }
 
-    /** Whether no value is so large that its bytes are sent apart. */
+    /** Returns whether all values are small enough to be sent inline. */
     boolean isSmall() {
         for (int i = 0; i < siblings.size(); i++) if (siblings.get(i).value().id() != null) return false;
         return true;
     }
 
-    /** Whether the bytes of all values are here. */
-    boolean isWhole() {
+    /** Returns whether the bytes of all values are available. */
+    boolean isComplete() {
         for (int i = 0; i < siblings.size(); i++) if (!siblings.get(i).value().isPresent()) return false;
         return true;
     }
 
-    /** The same entry with the missing bytes that {@code known} returns. */
+    /** Returns a copy with missing bytes filled in from {@code known}. */
     Entry filled(Function<ContentId, @Nullable Value> known) {
-        if (isWhole()) return this;
+        if (isComplete()) return this;
         List<Sibling> filled = new ArrayList<>(siblings);
-        filled.replaceAll(each -> {
-            ContentId id = each.value().isPresent() ? null : each.value().id();
+        filled.replaceAll(sibling -> {
+            ContentId id = sibling.value().isPresent() ? null : sibling.value().id();
             Value value = id == null ? null : known.apply(id);
-            return value == null ? each : new Sibling(each.origin(), each.version(), each.timestamp(), value);
+            return value == null ? sibling : new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value);
         });
         return new Entry(context, List.copyOf(filled));
     }
 
     boolean hasValueOf(Origin origin) {
-        for (Sibling each : siblings) if (each.origin().equals(origin)) return true;
+        for (Sibling sibling : siblings) if (sibling.origin().equals(origin)) return true;
         return false;
     }
 
-    /** The same values without the past that they replaced. */
-    Entry withoutPast() {
-        VersionVector kept = VersionVector.EMPTY;
-        for (Sibling each : siblings) kept = kept.with(each.origin(), context.get(each.origin()));
-        return new Entry(kept, siblings);
+    /** Returns a copy whose version vector keeps only the origins of the siblings. */
+    Entry withoutHistory() {
+        VersionVector remaining = VersionVector.EMPTY;
+        for (Sibling sibling : siblings) remaining = remaining.with(sibling.origin(), context.get(sibling.origin()));
+        return new Entry(remaining, siblings);
     }
 
-    /** Whether there is a value to read. In a last-writer-wins map, the latest write may be a removal. */
+    /** Returns whether there is a value to read. In an LWW map, the latest write may be a delete. */
     public boolean hasValue() {
-        return !siblings.isEmpty() && !latest().value().isRemoval();
+        return !siblings.isEmpty() && !latest().value().isDelete();
     }
 
-    /** Adds a write whose author saw {@code seen}. It replaces exactly the values covered by {@code seen}. */
-    Entry written(VersionVector seen, Sibling written) {
-        List<Sibling> kept = new ArrayList<>(1);
-        for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
-        insert(kept, written);
-        return new Entry(context.join(seen).with(written.origin(), written.version()), List.copyOf(kept));
+    /** Returns the entry after a write that replaces exactly the values covered by {@code seen}. */
+    Entry afterWrite(VersionVector seen, Sibling written) {
+        List<Sibling> remaining = new ArrayList<>(1);
+        for (Sibling sibling : siblings) if (!sibling.isCoveredBy(seen)) remaining.add(sibling);
+        insert(remaining, written);
+        return new Entry(context.join(seen).with(written.origin(), written.version()), List.copyOf(remaining));
     }
 
-    /** Removes exactly the values covered by {@code seen}. The removal has a version like a write. */
-    Entry removed(VersionVector seen, Origin origin, long version) {
-        List<Sibling> kept = new ArrayList<>(0);
-        for (Sibling each : siblings) if (!each.isIn(seen)) kept.add(each);
-        return new Entry(context.join(seen).with(origin, version), List.copyOf(kept));
+    /**
+     * Returns the entry after a delete of exactly the values covered by {@code seen}. A delete has a version like a
+     * write.
+     */
+    Entry afterDelete(VersionVector seen, Origin origin, long version) {
+        List<Sibling> remaining = new ArrayList<>(0);
+        for (Sibling sibling : siblings) if (!sibling.isCoveredBy(seen)) remaining.add(sibling);
+        return new Entry(context.join(seen).with(origin, version), List.copyOf(remaining));
     }
 
-    /** The same values, but the newest one of {@code before} has this origin and version. */
+    /** Returns a copy in which the newest value of {@code before} has the given origin and version. */
     Entry renumbered(Origin before, Origin origin, long version) {
         List<Sibling> renumbered = new ArrayList<>(siblings.size());
-        for (Sibling each : siblings)
+        for (Sibling sibling : siblings)
             insert(
                     renumbered,
-                    each.origin().equals(before) && each.version() == context.get(before)
-                            ? new Sibling(origin, version, each.timestamp(), each.value())
-                            : each);
+                    sibling.origin().equals(before) && sibling.version() == context.get(before)
+                            ? new Sibling(origin, version, sibling.timestamp(), sibling.value())
+                            : sibling);
         return new Entry(context.with(origin, version), List.copyOf(renumbered));
     }
 
-    /** The same values, with one more update in the past. */
+    /** Returns a copy whose version vector covers one more update. */
     Entry with(Origin origin, long version) {
         return new Entry(context.with(origin, version), siblings);
     }
@@ -163,65 +166,68 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      */
     Entry merge(Entry other, Seen seen) {
         List<Sibling> merged = new ArrayList<>(siblings.size() + other.siblings.size());
-        for (Sibling each : siblings) if (other.has(each) || !each.isIn(other.context)) merged.add(each);
-        for (Sibling each : other.siblings)
-            if (!has(each) && !each.isIn(context) && !seen.covers(each.origin(), each.version())) insert(merged, each);
+        for (Sibling sibling : siblings) if (other.has(sibling) || !sibling.isCoveredBy(other.context)) merged.add(sibling);
+        for (Sibling sibling : other.siblings)
+            if (!has(sibling) && !sibling.isCoveredBy(context) && !seen.covers(sibling.origin(), sibling.version())) insert(merged, sibling);
         VersionVector joined = context.join(other.context);
         if (joined.equals(context) && merged.equals(siblings)) return this;
         if (joined.equals(other.context) && merged.equals(other.siblings)) return other; // share the equal object
         return new Entry(joined, List.copyOf(merged));
     }
 
-    /** Without the siblings that another store knew and no longer has; {@code cut} is what that store had completed. */
-    Entry without(Entry theirs, VersionVector cut) {
-        List<Sibling> kept = new ArrayList<>(siblings.size());
-        for (Sibling each : siblings)
-            if (theirs.has(each) || !each.isIn(cut) && !each.isIn(theirs.context)) kept.add(each);
-        return kept.size() == siblings.size() ? this : new Entry(context, List.copyOf(kept));
+    /**
+     * Returns a copy without the siblings that another store had seen and dropped; {@code cut} is what that store had
+     * completed.
+     */
+    Entry without(Entry remote, VersionVector cut) {
+        List<Sibling> remaining = new ArrayList<>(siblings.size());
+        for (Sibling sibling : siblings)
+            if (remote.has(sibling) || !sibling.isCoveredBy(cut) && !sibling.isCoveredBy(remote.context)) remaining.add(sibling);
+        return remaining.size() == siblings.size() ? this : new Entry(context, List.copyOf(remaining));
     }
 
     /**
-     * Whether the merged entry lacks a value of one side although the other side's past does not cover that value. Then
-     * neither past names the write that replaced it.
+     * Returns whether this merged entry lacks a value of one side that the other side's version vector does not cover.
+     * Neither vector then records the write that replaced it.
      */
-    boolean hidesWhatReplaced(Entry one, Entry other) {
-        return hides(one, other) || hides(other, one);
+    boolean hasUnexplainedLoss(Entry first, Entry other) {
+        return lacksSiblingOf(first, other) || lacksSiblingOf(other, first);
     }
 
-    private boolean hides(Entry of, Entry other) {
-        for (Sibling each : of.siblings) if (!has(each) && !each.isIn(other.context)) return true;
+    private boolean lacksSiblingOf(Entry side, Entry other) {
+        for (Sibling sibling : side.siblings) if (!has(sibling) && !sibling.isCoveredBy(other.context)) return true;
         return false;
     }
 
-    private boolean has(Sibling wanted) {
-        for (Sibling each : siblings) if (each.sameDot(wanted)) return true;
+    private boolean has(Sibling other) {
+        for (Sibling sibling : siblings) if (sibling.sameDot(other)) return true;
         return false;
     }
 
-    private static void insert(List<Sibling> into, Sibling sibling) {
+    private static void insert(List<Sibling> into, Sibling inserted) {
         int at = into.size();
-        while (at > 0 && into.get(at - 1).compareTo(sibling) > 0) at--;
-        into.add(at, sibling);
+        while (at > 0 && into.get(at - 1).compareTo(inserted) > 0) at--;
+        into.add(at, inserted);
     }
 
-    /** Equal on nodes that show the same values under {@code key}; 0 for a tombstone. */
+    /** Returns a hash of the key and its visible values; 0 for a tombstone. */
     long contentHash(StateKey key) {
         if (siblings.isEmpty()) return 0;
         long hash = key.hash();
-        for (Sibling each : siblings) hash = Hash.join(hash, each.hash());
+        for (Sibling sibling : siblings) hash = Hash.join(hash, sibling.hash());
         return hash;
     }
 
     /**
-     * The 48-bit id by which two nodes compare all their entries. It covers the key, its values and its past, so it changes
-     * with every change. The hash has no secret key, since members are trusted not to search for collisions. A collision
+     * Returns the entry's 48-bit id for set reconciliation. It covers the key, the values and the version vector, so
+     * any change alters it. The hash is unkeyed, because members are trusted not to search for collisions. A collision
      * would hide a difference until the entry changes.
      */
     long id(StateKey key) {
         long id = key.hash();
         for (int i = 0; i < context.size(); i++)
             id = Hash.join(id, Hash.join(context.origin(i).hash(), context.version(i)));
-        for (Sibling each : siblings) id = Hash.join(id, each.hash());
+        for (Sibling sibling : siblings) id = Hash.join(id, sibling.hash());
         return id >>> 16;
     }
 

@@ -1,40 +1,42 @@
 package dev.grapevine.state;
 
 /**
- * Limits how fast a node may write, so that gossip keeps up (van Renesse et al., "Efficient Reconciliation and Flow
- * Control for Anti-Entropy Protocols", LADIS 2008, §5). Two nodes that exchange state share their combined rate
- * according to demand. Repeated exchanges that overflow their budget lower the rate by a quarter; others raise it by a
- * step. Unlike in the paper, nodes that agree exchange nothing. So calm periods raise the rate too.
+ * Limits a node's write rate so that gossip keeps up (van Renesse et al., "Efficient Reconciliation and Flow Control
+ * for Anti-Entropy Protocols", LADIS 2008, §5). Two gossiping nodes split their combined rate by demand. The rate
+ * adapts by AIMD: repeated exchanges that overflow the budget cut it by a quarter, and others raise it by a step.
+ * Unlike in the paper, nodes in sync exchange nothing, so idle intervals raise the rate too.
  */
 final class FlowControl {
-    private static final int IN_A_ROW = 3;
-    private static final int CONGESTED = 20;
-    private static final int PAUSE = 10; // periods; peers that are behind may be silent for a few
+    private static final int STREAK = 3;
+    private static final int CONGESTION_HOLD = 20;
+    private static final int IDLE_DELAY_INTERVALS = 10; // peers that are behind may be silent for a few intervals
     private static final double DECREASE = 0.75;
     private static final double STEP = 0.2 / 100; // the paper's 0.2 at its largest rate of 100
 
-    private final double most;
+    private final double maxRate;
     private final long periodNanos;
     private double allowed;
     private double demand;
     private double tokens;
     private long refilledNanos;
     private long writesSinceNanos;
-    private long calmFromNanos; // when the next calm period begins
+    private long idleFromNanos; // when the next idle interval begins
     private int writes;
     private int overflows;
     private int fits;
-    private boolean isOverflowing; // no exchange has fitted and no period was calm since the last decrease
-    private int congested; // exchanges that fit or calm periods, before the rate may exceed the demand
+    private boolean isOverflowing; // no exchange has fit and no interval was idle since the last decrease
+    private int congested; // fitting exchanges or idle intervals left before the rate may exceed the demand
 
     /**
-     * @param most updates a second, {@code > 0}; also the rate at the start
-     * @param periodNanos between exchanges, {@code > 0}
+     * Creates the limiter.
+     *
+     * @param maxRate updates per second, {@code > 0}; also the initial rate
+     * @param periodNanos the gossip interval, {@code > 0}
      */
-    FlowControl(double most, long periodNanos) {
-        this.most = most;
+    FlowControl(double maxRate, long periodNanos) {
+        this.maxRate = maxRate;
         this.periodNanos = periodNanos;
-        allowed = most;
+        allowed = maxRate;
         tokens = burst();
     }
 
@@ -50,21 +52,21 @@ final class FlowControl {
         return demand;
     }
 
-    /** The application asks for one write. */
+    /** Records a write request, to estimate the demand. */
     void onWrite(long nowNanos) {
         writes++;
-        long tookNanos = nowNanos - writesSinceNanos;
-        if (tookNanos < 1_000_000_000L) {
+        long elapsedNanos = nowNanos - writesSinceNanos;
+        if (elapsedNanos < 1_000_000_000L) {
             demand = Math.max(demand, writes);
             return;
         }
-        demand = writes * 1e9 / tookNanos;
+        demand = writes * 1e9 / elapsedNanos;
         writes = 0;
         writesSinceNanos = nowNanos;
     }
 
-    /** Whether a write may be made now. If so, it counts against the rate. */
-    boolean take(long nowNanos) {
+    /** Takes a token for one write if one is available. */
+    boolean tryAcquire(long nowNanos) {
         tokens = Math.min(burst(), tokens + (nowNanos - refilledNanos) * allowed / 1e9);
         refilledNanos = nowNanos;
         if (tokens < 1) return false;
@@ -72,61 +74,63 @@ final class FlowControl {
         return true;
     }
 
-    /** When to try again after {@link #take} returned false. The rate may rise, so that is within a period. */
+    /**
+     * Returns when to retry after {@link #tryAcquire} failed. That is within one interval, because the rate may rise.
+     */
     long nextNanos() {
         return refilledNanos + Math.min(periodNanos, (long) Math.ceil((1 - tokens) * 1e9 / allowed) + 1);
     }
 
-    /** Shares the combined rate with a peer and returns the peer's new rate. */
-    double agree(double peerAllowed, double peerWanted) {
+    /** Splits the combined rate with a peer and returns the peer's new rate. */
+    double shareWith(double peerAllowed, double peerDemand) {
         double sum = allowed + peerAllowed;
-        double mine;
+        double localRate;
         double mean = sum / 2;
-        if (demand >= mean && peerWanted >= mean) mine = mean;
-        else if (demand + peerWanted <= sum) mine = demand + (sum - demand - peerWanted) / 2;
-        else mine = demand < mean ? demand : sum - peerWanted;
-        agreed(mine);
+        if (demand >= mean && peerDemand >= mean) localRate = mean;
+        else if (demand + peerDemand <= sum) localRate = demand + (sum - demand - peerDemand) / 2;
+        else localRate = demand < mean ? demand : sum - peerDemand;
+        setRate(localRate);
         return sum - allowed;
     }
 
-    /** A peer has computed this node's new rate. */
-    void agreed(double rate) {
+    /** Sets this node's rate, within its limits. */
+    void setRate(double rate) {
         // While exchanges overflow, a rate above the demand would hide that the demand must fall.
-        double limit = congested > 0 ? Math.max(demand, Math.min(1, most)) : most;
-        // Calm peers have rate to give away, but this node could not send the updates.
+        double limit = congested > 0 ? Math.max(demand, Math.min(1, maxRate)) : maxRate;
+        // Idle peers have rate to give away, but this node could not send the updates.
         if (isOverflowing) limit = Math.min(limit, allowed);
-        allowed = Math.clamp(rate, Math.min(0.1, most), Math.min(most, limit));
+        allowed = Math.clamp(rate, Math.min(0.1, maxRate), Math.min(maxRate, limit));
     }
 
     /**
-     * Time has passed. Periods are calm once bytes have been to spare and nothing has overflowed for a while. Each one
-     * undoes a decrease and adds a step.
+     * Accounts for elapsed time. Intervals count as idle once the budget has had room and nothing has overflowed for a
+     * while. Each undoes one decrease and adds a step.
      */
-    void passed(long nowNanos, boolean hasSpareBytes) {
-        if (!hasSpareBytes) calmFromNanos = nowNanos + PAUSE * periodNanos;
-        long periods = (nowNanos - calmFromNanos) / periodNanos;
+    void onTimeElapsed(long nowNanos, boolean hasSpareBytes) {
+        if (!hasSpareBytes) idleFromNanos = nowNanos + IDLE_DELAY_INTERVALS * periodNanos;
+        long periods = (nowNanos - idleFromNanos) / periodNanos;
         if (periods <= 0) return;
-        calmFromNanos += periods * periodNanos;
+        idleFromNanos += periods * periodNanos;
         isOverflowing = false;
         congested = (int) Math.max(0, congested - periods);
-        agreed((allowed + most * STEP) / StrictMath.pow(DECREASE, (double) periods));
+        setRate((allowed + maxRate * STEP) / StrictMath.pow(DECREASE, (double) periods));
     }
 
-    /** An exchange ended; {@code overflow} if the budget cut it short. */
-    void exchanged(long nowNanos, boolean overflow) {
-        if (overflow) calmFromNanos = nowNanos + PAUSE * periodNanos;
+    /** Records an exchange; {@code overflow} if the budget truncated it. */
+    void onExchange(long nowNanos, boolean overflow) {
+        if (overflow) idleFromNanos = nowNanos + IDLE_DELAY_INTERVALS * periodNanos;
         else isOverflowing = false;
         overflows = overflow ? overflows + 1 : 0;
         fits = overflow ? 0 : fits + 1;
         if (congested > 0 && !overflow) congested--;
-        if (overflows >= IN_A_ROW) {
-            congested = CONGESTED;
+        if (overflows >= STREAK) {
+            congested = CONGESTION_HOLD;
             isOverflowing = true;
-            agreed(Math.min(allowed, Math.max(demand, 0.1)) * DECREASE);
+            setRate(Math.min(allowed, Math.max(demand, 0.1)) * DECREASE);
             overflows = 0;
         }
-        if (fits >= IN_A_ROW) {
-            agreed(allowed + most * STEP);
+        if (fits >= STREAK) {
+            setRate(allowed + maxRate * STEP);
             fits = 0;
         }
     }

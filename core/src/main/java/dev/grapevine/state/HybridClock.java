@@ -1,11 +1,11 @@
 package dev.grapevine.state;
 
 /**
- * A hybrid logical clock (Kulkarni et al., 2014): wall-clock milliseconds in 48 bits and a counter in 16. A write that
- * saw another has a larger stamp, even if the clocks disagree.
+ * A hybrid logical clock (Kulkarni et al., 2014): 48 bits of wall-clock milliseconds and a 16-bit counter. A write that
+ * causally follows another has a greater timestamp, even with clock skew.
  *
- * <p>The clock ignores stamps that are more than a minute ahead, so that one bad clock does not carry the
- * others away. The context of such a write still orders it after the writes that its author saw.
+ * <p>Timestamps more than a minute ahead are ignored, so that one bad clock does not drag the others along. The version
+ * vector of such a write still orders it after the writes that its author had read.
  */
 final class HybridClock {
     private static final long MAX_DRIFT_MILLIS = 60_000;
@@ -17,14 +17,14 @@ final class HybridClock {
         wallMillis = Math.max(0, epochMillis) & (1L << 47) - 1;
     }
 
-    /** A stamp larger than all earlier ones. */
+    /** Returns a timestamp greater than all earlier ones. */
     long next() {
         last = Math.max(wallMillis << 16, last + 1);
         return last;
     }
 
-    /** This node saw a stamp. Its own next stamps will be larger, unless the stamp is too far ahead. */
-    void saw(long stamp) {
-        if (stamp > last && stamp >>> 16 <= wallMillis + MAX_DRIFT_MILLIS) last = stamp;
+    /** Advances the clock to a received timestamp, unless that is too far ahead. */
+    void observe(long timestamp) {
+        if (timestamp > last && timestamp >>> 16 <= wallMillis + MAX_DRIFT_MILLIS) last = timestamp;
     }
 }

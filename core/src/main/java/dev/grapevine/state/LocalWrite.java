@@ -1,8 +1,8 @@
 package dev.grapevine.state;
 
 /**
- * A local write.
+ * Identifies a write of this node.
  *
- * @param version its number, 0 if there was nothing to remove
+ * @param version 0 for a delete that found nothing to delete
  */
 public record LocalWrite(StateKey key, Origin origin, long version) {}

@@ -4,18 +4,18 @@ import dev.grapevine.wire.Wire;
 import java.util.NavigableMap;
 
 /**
- * Prefixes the names of collections in {@link StateKey} with a letter for their kind, so that two kinds never share a
- * name.
+ * Builds the namespace of a collection in {@link StateKey}: its name prefixed with a letter for its type, so that types
+ * never collide.
  */
 public final class Namespaces {
     private Namespaces() {}
 
-    /** A map that keeps concurrent values side by side. */
+    /** Returns the namespace of a multi-value map, which keeps concurrent values as siblings. */
     public static String multiValueMap(String name) {
         return "m" + check(name);
     }
 
-    /** A last-writer-wins map. */
+    /** Returns the namespace of an LWW map. */
     public static String lwwMap(String name) {
         return "l" + check(name);
     }
@@ -24,32 +24,32 @@ public final class Namespaces {
         return key.namespace().startsWith("l");
     }
 
-    /** A counter. */
+    /** Returns the namespace of a PN-counter. */
     public static String counter(String name) {
         return "c" + check(name);
     }
 
-    /** A set. */
+    /** Returns the namespace of an OR-set. */
     public static String set(String name) {
         return "s" + check(name);
     }
 
-    /** The entries of a collection, tombstones included; a view. */
+    /** Returns a view of a collection's entries, including tombstones. */
     public static NavigableMap<StateKey, Entry> entriesOf(StateStore store, String namespace) {
         return store.entries()
                 .subMap(new StateKey("", namespace, ""), true, new StateKey("", namespace + '\0', ""), false);
     }
 
-    /** The facts of a node, tombstones included; a view. */
+    /** Returns a view of a node's state, including tombstones. */
     public static NavigableMap<StateKey, Entry> nodeStateOf(StateStore store, String owner) {
         return store.entries().subMap(new StateKey(owner, "", ""), true, new StateKey(owner + '\0', "", ""), false);
     }
 
     private static String check(String name) {
-        if (name.isEmpty()) throw new IllegalArgumentException("a collection needs a name");
+        if (name.isEmpty()) throw new IllegalArgumentException("collection name must not be empty");
         int bytes = Wire.utf8Size(name);
         if (bytes >= StateKey.MAX_NAMESPACE_BYTES)
-            throw new IllegalArgumentException("the name of a collection has " + bytes
+            throw new IllegalArgumentException("collection name is " + bytes
                     + " bytes of UTF-8, the limit is " + (StateKey.MAX_NAMESPACE_BYTES - 1));
         return name;
     }

@@ -7,9 +7,9 @@ import dev.grapevine.wire.Wire;
 import java.util.List;
 
 /**
- * Numbers the updates of one process of a node. Each process has two sequences of versions: one for its facts, which
- * disappear with it, and one for its writes to shared entries, which stay. Entries may name the second kind for years,
- * so it is only a 64-bit hash.
+ * The writer of a sequence of versions. Each process of a node has two origins: one for its node state, which expires
+ * with it, and one for its writes to shared entries, which stay. Entries may reference a shared origin for years, so it
+ * is only a 64-bit hash.
  */
 public final class Origin implements Comparable<Origin>, Recordable {
     /** Most bytes of a node's name in UTF-8. */
@@ -32,53 +32,55 @@ public final class Origin implements Comparable<Origin>, Recordable {
     }
 
     /**
+     * Creates an origin.
+     *
      * @param node name of the node, 1 to {@link #MAX_NODE_BYTES} bytes of UTF-8
      * @param generation of the node's process, {@code 0..MAX_GENERATION}
-     * @param shared whether it numbers writes to shared entries instead of facts
+     * @param shared whether it writes shared entries instead of node state
      * @throws IllegalArgumentException outside these ranges
      */
     public Origin(String node, long generation, boolean shared) {
         int bytes = Wire.utf8Size(node);
         if (bytes == 0 || bytes > MAX_NODE_BYTES)
-            throw new IllegalArgumentException("a node's name has 1 to " + MAX_NODE_BYTES + " bytes, not " + bytes);
+            throw new IllegalArgumentException("node name must be 1 to " + MAX_NODE_BYTES + " bytes of UTF-8: " + bytes);
         if (generation < 0 || generation > MAX_GENERATION)
-            throw new IllegalArgumentException("generation " + generation + " is not in 0.." + MAX_GENERATION);
+            throw new IllegalArgumentException("generation must be in 0.." + MAX_GENERATION + ": " + generation);
         hash = Hash.join(Hash.of(node), generation << 1 | (shared ? 1 : 0));
         this.node = shared ? "" : node;
         runId = shared ? hash : generation;
     }
 
-    /** The origin of writes to shared entries with that {@link #runId}. */
+    /** Returns the shared origin with that {@link #runId}. */
     public static Origin writer(long runId) {
         return new Origin("", runId, runId);
     }
 
-    /** Passes this origin in full once, and later by its number. */
-    Origin pass(Fields f) {
+    /** Visits this origin, interned within the message. */
+    Origin visitFields(Fields f) {
         return f.interned(this, origin -> {
             String name = f.string(origin.node, 0, MAX_NODE_BYTES);
-            long at = name.isEmpty() ? f.i64(origin.runId) : f.varint(origin.runId, 0, MAX_GENERATION);
-            if (!f.isReading() || at == origin.runId && name.equals(origin.node)) return origin; // share equal objects
-            return name.isEmpty() ? writer(at) : new Origin(name, at, false);
+            long id = name.isEmpty() ? f.i64(origin.runId) : f.varint(origin.runId, 0, MAX_GENERATION);
+            if (!f.isReading() || id == origin.runId && name.equals(origin.node)) return origin; // share equal objects
+            return name.isEmpty() ? writer(id) : new Origin(name, id, false);
         });
     }
 
-    /** The name of the node that owns the facts; empty for writes to shared entries. */
+    /** Returns the name of the node that owns the node state; empty for a shared origin. */
     public String node() {
         return node;
     }
 
-    /** The node's generation; for writes to shared entries, a hash of the node and its generation. */
+    /** Returns the node's generation or, for a shared origin, a hash of name and generation. */
     public long runId() {
         return runId;
     }
 
-    /** Whether it numbers writes to shared entries instead of facts. */
+    /** Returns whether this origin writes shared entries instead of node state. */
     public boolean shared() {
         return node.isEmpty();
     }
 
-    /** Stands for this origin in digests; equal on every node. */
+    /** Returns the hash that identifies this origin in digests. */
     public long hash() {
         return hash;
     }
@@ -105,7 +107,7 @@ public final class Origin implements Comparable<Origin>, Recordable {
         return Long.hashCode(hash);
     }
 
-    /** {@code name#generation}, or up to 16 hexadecimal digits for writes to shared entries. */
+    /** Returns {@code name#generation}, or up to 16 hexadecimal digits for a shared origin. */
     @Override
     public String toString() {
         return shared() ? Long.toHexString(runId) : node + "#" + runId;

@@ -10,36 +10,36 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A node's copy of one origin's updates. Each key has one slot, at its newest version from this origin. A peer that
- * reads past the slot receives the key's whole present state.
+ * A node's compacted log of one origin's updates. Each key has one slot, at its newest version from this origin. A peer
+ * that reads past the slot receives the key's whole current entry.
  *
- * <p>A node that has read up to {@code clock} (scuttlebutt's prefix) may still lack an update: the origin may have
- * overwritten it, and a delta may have been cut before the newer version. So each missing update between {@code
- * complete} and {@code clock} was replaced by one above {@code clock} and up to {@code need}. Once {@code clock}
- * reaches {@code need}, everything up to {@code clock} is here.
+ * <p>A node that has read up to {@code clock} (Scuttlebutt's prefix) may still lack an update: the origin may have
+ * overwritten it, and a delta may have been truncated before the newer version. The invariant is that each missing
+ * update between {@code complete} and {@code clock} was overwritten by one above {@code clock} and at most {@code
+ * need}. Once {@code clock} reaches {@code need}, the prefix is complete.
  */
 final class OriginLog {
-    private static final int MOST_AHEAD = 64;
+    private static final int MAX_AHEAD = 64;
 
     final Origin origin;
     private final TreeMap<Long, StateKey> slots = new TreeMap<>();
-    private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // their slots are needed later
+    private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // loaded from disk; indexed lazily
     // Most logs never need these two maps.
-    private NavigableMap<StateKey, Long> held = Collections.emptyNavigableMap(); // see hold; what was complete then
-    private NavigableMap<Long, Long> ahead = Collections.emptyNavigableMap(); // ranges read before those below them
+    private NavigableMap<StateKey, Long> held = Collections.emptyNavigableMap(); // see hold; the value of complete at that time
+    private NavigableMap<Long, Long> ahead = Collections.emptyNavigableMap(); // ranges that arrived out of order
     private long beyond; // XOR of hashes of the slots above the clock
-    long counted; // this log's part of the store's hash
+    long hashedTerm; // this log's current term in the store's hash
 
     long clock; // read up to here
     long need;
-    long complete; // every update up to here is known or was replaced
-    long collected; // newest version whose removal was forgotten here
-    long storedComplete; // value of complete on the disk
-    long storedCollected; // value of collected on the disk
-    long spread; // if this node writes the origin: sent to all members up to here
+    long complete; // every update up to here is known or was overwritten
+    long collected; // highest version whose tombstone was collected here
+    long storedComplete; // persisted value of complete
+    long storedCollected; // persisted value of collected
+    long broadcastUpTo; // for a local origin: broadcast up to here
     long changedNanos; // when the clock last advanced
     boolean ended; // the process has ended and will write no more
-    long restsSinceNanos = Long.MAX_VALUE;
+    long retiredSinceNanos = Long.MAX_VALUE;
 
     OriginLog(Origin origin) {
         this.origin = origin;
@@ -50,28 +50,28 @@ final class OriginLog {
         return slots;
     }
 
-    /** Makes slots for {@code most} entries from the disk. */
-    void index(int most) {
-        for (int left = Math.min(most, restored.size()); left > 0; left--) {
+    /** Indexes up to {@code limit} entries that were loaded from disk. */
+    void index(int limit) {
+        for (int remaining = Math.min(limit, restored.size()); remaining > 0; remaining--) {
             Map.Entry<StateKey, Entry> item = restored.removeLast();
             slots.put(item.getValue().context().get(origin), item.getKey());
         }
     }
 
-    /** Up to this version, every update is visible or was replaced. */
-    long seen() {
-        long seen = complete;
-        if (!held.isEmpty()) for (long each : held.values()) seen = Math.min(seen, each);
-        return seen;
+    /** Returns the version up to which every update is visible or was overwritten. */
+    long visibleVersion() {
+        long visibleVersion = complete;
+        if (!held.isEmpty()) for (long version : held.values()) visibleVersion = Math.min(visibleVersion, version);
+        return visibleVersion;
     }
 
-    /** An update of a key stays invisible until the bytes of a large value are here. */
+    /** Keeps a key's update invisible until the bytes of its large value arrive. */
     void hold(StateKey key) {
         if (held.isEmpty()) held = new TreeMap<>();
         held.putIfAbsent(key, complete);
     }
 
-    /** Returns whether this log {@link #hold held} the key. */
+    /** Releases a key and returns whether it was {@linkplain #hold held}. */
     boolean release(StateKey key) {
         return !held.isEmpty() && held.remove(key) != null;
     }
@@ -94,19 +94,16 @@ final class OriginLog {
         return storedComplete == complete && storedCollected == collected;
     }
 
-    /** The disk now has these values. */
-    void stored() {
+    /** Records that the current progress has been persisted. */
+    void markStored() {
         storedComplete = complete;
         storedCollected = collected;
     }
 
-    /**
-     * A hash of the slots above the clock and of an incomplete prefix. Equal on nodes that have the same; 0 for
-     * neither.
-     */
+    /** Returns a hash of the slots above the clock and of an incomplete prefix; 0 if there is neither. */
     int beyond() {
-        long all = isUnsure() ? beyond ^ Hash.mix(~complete) : beyond;
-        return (int) (all ^ all >>> 32);
+        long hash = mayHaveGap() ? beyond ^ Hash.mix(~complete) : beyond;
+        return (int) (hash ^ hash >>> 32);
     }
 
     boolean hasBeyond() {
@@ -114,24 +111,21 @@ final class OriginLog {
     }
 
     /** Whether an update below the clock may be missing. */
-    boolean isUnsure() {
+    boolean mayHaveGap() {
         return complete < clock;
     }
 
-    /** Whether nobody needs this log: its process has ended, and all its values were replaced. */
-    boolean isAtRest() {
+    /** Returns whether the log is retired: its process has ended, and all its values were overwritten. */
+    boolean isRetired() {
         return ended && origin.shared() && slots.isEmpty() && restored.isEmpty() && held.isEmpty() && complete == clock;
     }
 
-    /** Whether others can learn something from this log. */
-    boolean isOfUse() {
-        return (clock > 0 || beyond != 0) && !isAtRest();
+    /** Returns whether the log has anything to offer to peers. */
+    boolean isActive() {
+        return (clock > 0 || beyond != 0) && !isRetired();
     }
 
-    /**
-     * Everything that a peer has up to {@code to} was read. The prefix is complete once the clock reaches {@code
-     * needed}.
-     */
+    /** Advances the clock to {@code to}. The prefix is complete once the clock reaches {@code needed}. */
     void read(long to, long needed) {
         if (to <= clock) return;
         for (long slot : slots().subMap(clock, false, to, true).keySet()) beyond ^= Hash.mix(slot);
@@ -140,10 +134,10 @@ final class OriginLog {
         if (clock >= need) complete = clock;
     }
 
-    /** Reads a range in which nothing else is needed. If updates below it are missing, it counts once they are here. */
+    /** Records that a range was read. A self-contained range above the clock is buffered until the gap closes. */
     void read(long from, long to, long needed) {
         if (from <= clock) read(to, needed);
-        else if (needed <= to && ahead.size() < MOST_AHEAD) {
+        else if (needed <= to && ahead.size() < MAX_AHEAD) {
             if (ahead.isEmpty()) ahead = new TreeMap<>();
             ahead.merge(from, to, Math::max);
         }
@@ -151,13 +145,13 @@ final class OriginLog {
             read(ahead.pollFirstEntry().getValue(), 0);
     }
 
-    /** Everything up to {@code version} is here. */
-    void completed(long version) {
+    /** Marks everything up to {@code version} as complete. */
+    void markComplete(long version) {
         read(version, 0);
         complete = Math.max(complete, version);
     }
 
-    /** Adds the slot of an entry from the disk, whose key has none yet. */
+    /** Adds the slot of an entry loaded from disk, whose key has none yet. */
     void add(Map.Entry<StateKey, Entry> item, long version) {
         if (version > clock) move(item.getKey(), 0, version);
         else restored.add(item);
@@ -169,9 +163,9 @@ final class OriginLog {
         if (version > 0 && slots().put(version, key) == null && version > clock) beyond ^= Hash.mix(version);
     }
 
-    /** This log's part in the hash of everything. */
+    /** Returns this log's term in the store's hash. */
     long term() {
-        return isAtRest() ? 0 : term(origin.hash(), clock, beyond());
+        return isRetired() ? 0 : term(origin.hash(), clock, beyond());
     }
 
     static long term(long origin, long clock, int beyond) {

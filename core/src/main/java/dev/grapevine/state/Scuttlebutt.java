@@ -3,7 +3,7 @@ package dev.grapevine.state;
 import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.state.StateMessage.Digests;
-import dev.grapevine.state.StateMessage.Mark;
+import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.StateMessage.Rate;
 import dev.grapevine.state.StateMessage.Request;
 import dev.grapevine.state.StateMessage.Summary;
@@ -21,19 +21,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the origins whose updates two nodes have read to different versions (scuttlebutt reconciliation, van Renesse et
- * al., LADIS 2008). It sends digests only of what differs, requests what the peer has more of, and lets {@link Deltas}
- * send what this node has more of.
+ * Scuttlebutt reconciliation (van Renesse et al., LADIS 2008): finds the origins for which two nodes have different
+ * versions. It sends digests only for what differs, requests what the peer is ahead on, and lets {@link DeltaExchange}
+ * send what this node is ahead on.
  */
 final class Scuttlebutt {
-    private static final int MARK_BYTES = 11;
-    private static final int HEAD_BYTES = 48;
-    private static final int MAX_REMEMBERED = 100_000;
+    private static final int VERSION_ENTRY_BYTES = 11;
+    private static final int HEADER_BYTES = 48;
+    private static final int MAX_TRACKED_REQUESTS = 100_000;
 
     private final StateReplica replica;
-    private final OriginLogs logs;
+    private final OriginLogRegistry logs;
     private final Map<Long, Long> requestedUntilNanos = new HashMap<>(); // by origin; only looked up
-    private long listedUntilNanos = Long.MIN_VALUE; // if bytes are short, no digests before then
+    private long listedUntilNanos = Long.MIN_VALUE; // while the budget is low, no digests before then
     private int unresolved;
 
     Scuttlebutt(StateReplica replica) {
@@ -41,26 +41,26 @@ final class Scuttlebutt {
         logs = replica.store.logs;
     }
 
-    // ---- hashes of everything, and recent changes ----
+    // ---- summaries: hashes and recent changes ----
 
     /** Begins an exchange. */
     void begin(Address to) {
         long sinceNanos = replica.nowNanos - 4 * replica.settings.intervalNanos();
         List<OriginLog> recent = new ArrayList<>();
-        for (OriginLog log : logs.all()) if (log.isOfUse() && log.changedNanos >= sinceNanos) recent.add(log);
+        for (OriginLog log : logs.all()) if (log.isActive() && log.changedNanos >= sinceNanos) recent.add(log);
         recent.sort(Comparator.comparingLong(log -> -log.changedNanos));
         long demand = Math.round(replica.flow.demand() * 1000);
         long allowed = demand == 0 ? 0 : Math.round(replica.flow.allowed() * 1000);
-        replica.send(to, new Summary(hashes(1), replica.content(), allowed, demand, marks(recent)));
+        replica.send(to, new Summary(hashes(1), replica.contentDigest(), allowed, demand, versions(recent)));
     }
 
-    /** Compares everything with a peer. */
+    /** Sends a peer bucket hashes over all origins. */
     void compareAll(Address peer) {
         replica.send(peer, new Summary(hashes(bucketCount()), 0, 0, 0, List.of()));
     }
 
     private int bucketCount() {
-        return Math.clamp(Integer.highestOneBit(Math.max(1, logs.inUse() / 4)), 1, 256);
+        return Math.clamp(Integer.highestOneBit(Math.max(1, logs.activeCount() / 4)), 1, 256);
     }
 
     private int[] hashes(int count) {
@@ -78,72 +78,72 @@ final class Scuttlebutt {
         return count == 1 ? 0 : (int) (log.origin.hash() >>> 64 - Integer.numberOfTrailingZeros(count));
     }
 
-    /** As many marks as fit a datagram. */
-    private List<Mark> marks(List<OriginLog> of) {
-        List<Mark> marks = new ArrayList<>(of.size());
-        int most = (replica.datagramBytes - HEAD_BYTES) / MARK_BYTES;
-        for (OriginLog log : of.subList(0, Math.min(of.size(), most))) marks.add(mark(log));
-        return marks;
+    /** Returns as many version entries as fit in a datagram. */
+    private List<OriginVersion> versions(List<OriginLog> selected) {
+        List<OriginVersion> versions = new ArrayList<>(selected.size());
+        int limit = (replica.datagramBytes - HEADER_BYTES) / VERSION_ENTRY_BYTES;
+        for (OriginLog log : selected.subList(0, Math.min(selected.size(), limit))) versions.add(versionOf(log));
+        return versions;
     }
 
-    private static Mark mark(OriginLog log) {
-        return new Mark(log.origin.hash(), log.clock, log.beyond());
+    private static OriginVersion versionOf(OriginLog log) {
+        return new OriginVersion(log.origin.hash(), log.clock, log.beyond());
     }
 
-    void received(Address from, Summary summary) {
-        agree(from, summary);
-        int[] theirs = summary.hashes();
-        int[] mine = hashes(theirs.length);
-        if (Arrays.equals(mine, theirs)) {
-            // The same updates with other values: a false message has taken one of the two in.
+    void onMessage(Address from, Summary summary) {
+        shareRate(from, summary);
+        int[] remote = summary.hashes();
+        int[] local = hashes(remote.length);
+        if (Arrays.equals(local, remote)) {
+            // Same versions but different values: one of the two accepted a corrupt or forged message.
             boolean differs =
-                    summary.content() != 0 && replica.content() != 0 && summary.content() != replica.content();
-            if (differs) replica.repairs.unsure(from);
+                    summary.content() != 0 && replica.contentDigest() != 0 && summary.content() != replica.contentDigest();
+            if (differs) replica.reconciliation.startIfIdle(from);
             return;
         }
         if (!summary.recent().isEmpty()) {
-            int ifRecentOnly = mine[0];
-            for (Mark mark : summary.recent()) {
-                OriginLog log = logs.get(mark.origin());
+            int ifRecentOnly = local[0];
+            for (OriginVersion entry : summary.recent()) {
+                OriginLog log = logs.get(entry.origin());
                 if (log != null) ifRecentOnly ^= fold(log.term());
-                ifRecentOnly ^= fold(OriginLog.term(mark.origin(), mark.version(), mark.beyond()));
+                ifRecentOnly ^= fold(OriginLog.term(entry.origin(), entry.version(), entry.beyond()));
             }
             request(from, summary.recent());
             offer(from, summary.recent(), 0, List.of());
             // More than the recent changes may differ. Exchange those first, and compare everything only if that does
             // not help.
-            if (ifRecentOnly == theirs[0] || ifRecentOnly != mine[0] && ++unresolved < 3) return;
+            if (ifRecentOnly == remote[0] || ifRecentOnly != local[0] && ++unresolved < 3) return;
             unresolved = 0;
         }
-        if (theirs.length < bucketCount()) compareAll(from);
-        else sendDigests(from, mine, theirs);
+        if (remote.length < bucketCount()) compareAll(from);
+        else sendDigests(from, local, remote);
     }
 
-    private void agree(Address peer, Summary summary) {
-        if (summary.wanted() == 0) return;
+    private void shareRate(Address peer, Summary summary) {
+        if (summary.demand() == 0) return;
         long allowed = summary.allowed();
-        long now = Math.round(replica.flow.agree(allowed / 1000.0, summary.wanted() / 1000.0) * 1000);
-        if (Math.abs(now - allowed) * 100 > allowed) replica.send(peer, new Rate(now));
+        long rate = Math.round(replica.flow.shareWith(allowed / 1000.0, summary.demand() / 1000.0) * 1000);
+        if (Math.abs(rate - allowed) * 100 > allowed) replica.send(peer, new Rate(rate));
     }
 
     // ---- digests of what differs ----
 
-    private void sendDigests(Address to, int[] mine, int[] theirs) {
+    private void sendDigests(Address to, int[] local, int[] remote) {
         List<Integer> listed = new ArrayList<>();
-        for (int i = 0; i < mine.length; i++) if (mine[i] != theirs[i]) listed.add(i);
-        // Digests must not use up the bytes for updates. When bytes are short, send few, of other origins each time.
-        if (replica.deltas.isShort()) {
+        for (int i = 0; i < local.length; i++) if (local[i] != remote[i]) listed.add(i);
+        // Digests must not starve deltas. When the budget is low, send a small random subset.
+        if (replica.deltas.isBudgetLow()) {
             if (replica.nowNanos < listedUntilNanos) return;
             listedUntilNanos = replica.nowNanos + replica.settings.intervalNanos();
-            long marks = replica.deltas.quantum() / 4 / MARK_BYTES;
-            long most = Math.max(1, marks * mine.length / Math.max(1, logs.inUse()));
-            while (listed.size() > most) listed.remove(replica.random.nextInt(listed.size()));
+            long entries = replica.deltas.minSendBytes() / 4 / VERSION_ENTRY_BYTES;
+            long limit = Math.max(1, entries * local.length / Math.max(1, logs.activeCount()));
+            while (listed.size() > limit) listed.remove(replica.random.nextInt(listed.size()));
         }
         Set<Integer> chosen = new HashSet<>(listed);
-        List<Mark> marks = new ArrayList<>();
+        List<OriginVersion> entries = new ArrayList<>();
         for (OriginLog log : logs.all())
-            if (log.isOfUse() && chosen.contains(bucket(log, mine.length))) marks.add(mark(log));
-        replica.send(to, new Digests(mine.length, listed, marks));
+            if (log.isActive() && chosen.contains(bucket(log, local.length))) entries.add(versionOf(log));
+        replica.send(to, new Digests(local.length, listed, entries));
     }
 
     /** Sends the versions of some origins, so that the peer can request what it lacks. */
@@ -153,97 +153,97 @@ final class Scuttlebutt {
             OriginLog log = logs.get(origin);
             if (log != null) offered.add(log);
         }
-        replica.send(to, new Digests(0, List.of(), marks(offered)));
+        replica.send(to, new Digests(0, List.of(), versions(offered)));
     }
 
-    void received(Address from, Digests digests) {
-        request(from, digests.marks());
-        // Without a comparison before, the peer only offers. Two nodes that cannot help each other must not go on.
-        if (digests.buckets() > 0) offer(from, digests.marks(), digests.buckets(), digests.listed());
+    void onMessage(Address from, Digests digests) {
+        request(from, digests.versions());
+        // Without buckets this is only an offer. Replying could make two nodes that cannot help each other loop.
+        if (digests.buckets() > 0) offer(from, digests.versions(), digests.buckets(), digests.listed());
     }
 
-    void received(Address from, Request request) {
+    void onMessage(Address from, Request request) {
         Map<Long, Long> requests = new LinkedHashMap<>();
-        for (Mark mark : request.marks()) requests.put(mark.origin(), mark.version());
+        for (OriginVersion entry : request.versions()) requests.put(entry.origin(), entry.version());
         replica.deltas.request(from, requests);
     }
 
     // ---- requests and offers ----
 
-    /** Requests the updates that the peer has more of. */
-    private void request(Address from, List<Mark> marks) {
-        List<Mark> requests = new ArrayList<>();
-        List<Segment> past = new ArrayList<>();
-        for (Mark mark : marks) {
-            if (logs.isPast(mark.origin(), mark.version())) {
-                past.add(Segment.forgotten(Origin.writer(mark.origin()), mark.version(), Origin.MAX_VERSION));
-                if (mark.beyond() == 0) continue; // otherwise the peer may also have a later update
+    /** Requests the updates of the origins that the peer is ahead on. */
+    private void request(Address from, List<OriginVersion> versions) {
+        List<OriginVersion> requests = new ArrayList<>();
+        List<Segment> archived = new ArrayList<>();
+        for (OriginVersion entry : versions) {
+            if (logs.isArchived(entry.origin(), entry.version())) {
+                archived.add(Segment.collectedNotice(Origin.writer(entry.origin()), entry.version(), Origin.MAX_VERSION));
+                if (entry.beyond() == 0) continue; // otherwise the peer may also have a later update
             }
-            OriginLog log = logs.get(mark.origin());
-            long mine = log == null ? 0 : log.clock;
-            if (isSame(mark, log) || replica.refutes(mark.origin(), mark.version())) continue;
-            if (log != null && mark.version() == mine && replica.deltas.isStuck(log)) replica.repairs.unsure(from);
-            if ((mark.version() > mine || mark.beyond() != 0) && mayRequest(mark.origin()))
-                requests.add(new Mark(mark.origin(), mine, 0));
+            OriginLog log = logs.get(entry.origin());
+            long local = log == null ? 0 : log.clock;
+            if (isSame(entry, log) || replica.refuteIfForged(entry.origin(), entry.version())) continue;
+            if (log != null && entry.version() == local && replica.deltas.isStuck(log)) replica.reconciliation.startIfIdle(from);
+            if ((entry.version() > local || entry.beyond() != 0) && mayRequest(entry.origin()))
+                requests.add(new OriginVersion(entry.origin(), local, 0));
         }
         if (!requests.isEmpty()) replica.send(from, new Request(requests));
-        // The peer shows values that were replaced long ago: it was away.
-        if (!past.isEmpty()) replica.send(from, new Delta(past, false));
+        // The peer lists values that were overwritten long ago: it was unreachable.
+        if (!archived.isEmpty()) replica.send(from, new Delta(archived, false));
     }
 
-    private static boolean isSame(Mark mark, @Nullable OriginLog log) {
+    private static boolean isSame(OriginVersion entry, @Nullable OriginLog log) {
         return log == null
-                ? mark.version() == 0 && mark.beyond() == 0
-                : mark.version() == log.clock && mark.beyond() == log.beyond();
+                ? entry.version() == 0 && entry.beyond() == 0
+                : entry.version() == log.clock && entry.beyond() == log.beyond();
     }
 
     /**
-     * Offers the updates that this node has more of. If the peer {@code listed} a bucket without marking an origin in
-     * it, it has nothing of that origin, or no longer needs it.
+     * Offers the updates that this node is ahead on. If the peer {@code listed} a bucket without an origin that belongs
+     * in it, it has nothing from that origin or has retired it.
      */
-    private void offer(Address to, List<Mark> marks, int buckets, List<Integer> listed) {
-        // A peer that this node compares all entries with has just sent what it would get.
-        if (replica.repairs.isLearningFrom(to)) return;
-        Map<Long, Long> gives = new LinkedHashMap<>();
+    private void offer(Address to, List<OriginVersion> versions, int buckets, List<Integer> listed) {
+        // A peer in a full reconciliation with this node has just sent what it would be offered.
+        if (replica.reconciliation.isPullingFrom(to)) return;
+        Map<Long, Long> offers = new LinkedHashMap<>();
         Set<Long> ended = new LinkedHashSet<>();
-        Set<Integer> all = new HashSet<>(listed);
+        Set<Integer> listedBuckets = new HashSet<>(listed);
         for (OriginLog log : logs.all()) {
-            if (all.isEmpty() || !log.isOfUse() || !all.contains(bucket(log, buckets))) continue;
+            if (listedBuckets.isEmpty() || !log.isActive() || !listedBuckets.contains(bucket(log, buckets))) continue;
             if (log.ended) ended.add(log.origin.hash());
-            else gives.put(log.origin.hash(), 0L);
+            else offers.put(log.origin.hash(), 0L);
         }
-        for (Mark mark : marks) {
-            OriginLog log = logs.get(mark.origin());
-            boolean more = log != null && (mark.version() < log.clock || !isSame(mark, log) && log.hasBeyond());
-            if (more) gives.put(mark.origin(), mark.version());
-            else gives.remove(mark.origin());
-            ended.remove(mark.origin());
+        for (OriginVersion entry : versions) {
+            OriginLog log = logs.get(entry.origin());
+            boolean isAhead = log != null && (entry.version() < log.clock || !isSame(entry, log) && log.hasBeyond());
+            if (isAhead) offers.put(entry.origin(), entry.version());
+            else offers.remove(entry.origin());
+            ended.remove(entry.origin());
         }
         if (!ended.isEmpty()) sendDigest(to, ended);
-        if (!gives.isEmpty()) replica.deltas.offer(to, gives);
+        if (!offers.isEmpty()) replica.deltas.offer(to, offers);
     }
 
-    // Requests an origin's updates from one peer at a time. If that peer does not answer, the next one gets the request
-    // after a while.
+    // Returns whether to request an origin now. Requests go to one peer at a time, and to the next only after a
+    // timeout.
     private boolean mayRequest(long origin) {
         Long untilNanos = requestedUntilNanos.get(origin);
         if (untilNanos != null && replica.nowNanos < untilNanos) return false;
-        if (requestedUntilNanos.size() > MAX_REMEMBERED) requestedUntilNanos.clear();
+        if (requestedUntilNanos.size() > MAX_TRACKED_REQUESTS) requestedUntilNanos.clear();
         requestedUntilNanos.put(origin, replica.nowNanos + 2 * replica.settings.intervalNanos());
         return true;
     }
 
-    /** Updates of an origin arrived, so the rest may be requested at once. */
-    void arrived(Origin origin) {
+    /** Allows the next request for an origin whose updates have arrived. */
+    void onUpdatesArrived(Origin origin) {
         requestedUntilNanos.remove(origin.hash());
     }
 
-    /** These facts belong to no member. This node does not request them until the members change. */
-    void isStranger(Origin origin) {
+    /** Stops requesting the node state of a non-member until membership changes. */
+    void ignoreNonMember(Origin origin) {
         requestedUntilNanos.put(origin.hash(), Long.MAX_VALUE);
     }
 
-    void membersChanged() {
+    void onMembersChanged() {
         requestedUntilNanos.clear();
     }
 }

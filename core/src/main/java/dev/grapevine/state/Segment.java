@@ -7,52 +7,56 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of one origin's updates, in the order of their versions, for a peer that has read at least up to {@code
- * from}.
+ * A range of one origin's updates in version order, for a peer that has read at least up to {@code from}.
  *
  * @param from version up to which the peer had read
- * @param to version up to which a peer has read afterwards, {@code >= from}
- * @param need version that the peer must then reach to have everything; 0 if {@code to} is enough
- * @param forgotten version up to which the sender has forgotten removals. A peer that has completed less must compare
- *     all entries
+ * @param to version up to which it has read afterwards, {@code >= from}
+ * @param need version that the peer must then reach to be complete; 0 if {@code to} is enough
+ * @param collected version up to which the sender has collected tombstones. A peer that is complete only below it needs
+ *     a full reconciliation
  * @param items ascending by version, each above {@code from}
  */
-public record Segment(Origin origin, long from, long to, long need, long forgotten, List<Item> items) {
-    static final Segment EXAMPLE = forgotten(Origin.writer(0), 0, 0);
+public record Segment(Origin origin, long from, long to, long need, long collected, List<Item> items) {
+    static final Segment PROTOTYPE = collectedNotice(Origin.writer(0), 0, 0);
 
     /**
-     * A key's present state, at the slot of its newest version from the segment's origin.
+     * A key's current entry, at the slot of its newest version from the segment's origin.
      *
-     * @param entry null if the same message has already sent it at the slot of another origin
+     * @param entry null if the same message already carries it under another origin
      */
     public record Item(long version, StateKey key, @Nullable Entry entry) {
-        private static final Item END = new Item(0, StateKey.EXAMPLE, Entry.ABSENT);
+        private static final Item END = new Item(0, StateKey.PROTOTYPE, Entry.ABSENT);
 
-        /** Passes an update of {@code writer} after the version {@code before}; null for the end of the items. */
+        /**
+         * Visits an update of {@code writer} that follows version {@code before}; returns null at the end of the items.
+         */
         @Nullable
-        Item pass(Fields f, Origin writer, long before) {
+        Item visitFields(Fields f, Origin writer, long before) {
             long step = f.varint(Math.max(0, version - before), 0, Origin.MAX_VERSION - before);
             if (step == 0) return null;
-            StateKey passed = key.pass(f, writer.node());
-            Entry state = state(f, passed, writer, before + step);
+            StateKey passed = key.visitFields(f, writer.node());
+            Entry state = visitEntry(f, passed, writer, before + step);
             return f.isReading() ? new Item(before + step, passed, state) : this;
         }
 
-        /** The first number is one above that of origins in the past; 1 if the entry is missing; 0 for a short form. */
-        private @Nullable Entry state(Fields f, StateKey passed, Origin writer, long at) {
+        /**
+         * Visits the entry. It starts with 0 for the compact form, 1 if it is omitted, otherwise the size of its
+         * version vector plus one.
+         */
+        private @Nullable Entry visitEntry(Fields f, StateKey passed, Origin writer, long itemVersion) {
             Entry state = entry == null ? Entry.ABSENT : entry;
-            boolean isShort = state.isOnly(at);
+            boolean isCompact = state.isSingleWrite(itemVersion);
             int kind =
-                    f.varint(entry == null ? 1 : isShort ? 0 : state.context().size() + 1, 0, Integer.MAX_VALUE);
+                    f.varint(entry == null ? 1 : isCompact ? 0 : state.context().size() + 1, 0, Integer.MAX_VALUE);
             if (kind == 1) return null;
             if (kind == 0) {
-                Value value = (isShort ? state.siblings().getFirst() : Sibling.EXAMPLE)
+                Value value = (isCompact ? state.siblings().getFirst() : Sibling.PROTOTYPE)
                         .value()
-                        .pass(f);
-                return f.isReading() ? Entry.of(new Sibling(writer, at, 0, value)) : state;
+                        .visitFields(f);
+                return f.isReading() ? Entry.side(new Sibling(writer, itemVersion, 0, value)) : state;
             }
-            Entry read = state.pass(f, passed, state.context().pass(f, kind - 1));
-            f.check(!f.isReading() || read.context().covers(writer, at));
+            Entry read = state.visitFields(f, passed, state.context().visitFields(f, kind - 1));
+            f.check(!f.isReading() || read.context().covers(writer, itemVersion));
             return read;
         }
     }
@@ -62,28 +66,28 @@ public record Segment(Origin origin, long from, long to, long need, long forgott
         return items.isEmpty() ? to : Math.max(to, items.getLast().version());
     }
 
-    Segment pass(Fields f) {
-        Origin by = origin.pass(f);
+    Segment visitFields(Fields f) {
+        Origin writer = origin.visitFields(f);
         long start = f.varint(from, 0, Origin.MAX_VERSION);
-        List<Item> all = new ArrayList<>();
-        Iterator<Item> own = items.iterator();
+        List<Item> visitedItems = new ArrayList<>();
+        Iterator<Item> iterator = items.iterator();
         long before = start;
-        for (Item next; (next = (own.hasNext() ? own.next() : Item.END).pass(f, by, before)) != null; ) {
-            all.add(next);
+        for (Item next; (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, before)) != null; ) {
+            visitedItems.add(next);
             before = next.version();
         }
         long end = start + f.varint(to - from, 0, Origin.MAX_VERSION - start);
         long needed = f.varint(need, 0, Origin.MAX_VERSION);
-        return new Segment(by, start, end, needed, f.varint(forgotten, 0, Origin.MAX_VERSION), all);
+        return new Segment(writer, start, end, needed, f.varint(collected, 0, Origin.MAX_VERSION), visitedItems);
     }
 
     /** Writes what follows the items, for {@link DeltaPacker}, which writes one item after another. */
-    static void end(Fields out, long length, long need, long forgotten) {
-        for (long each : new long[] {0, length, need, forgotten}) out.varint(each, 0, Origin.MAX_VERSION);
+    static void end(Fields out, long length, long need, long collected) {
+        for (long number : new long[] {0, length, need, collected}) out.varint(number, 0, Origin.MAX_VERSION);
     }
 
-    /** A segment without updates, for a peer that must compare all entries if it has completed less than {@code forgotten}. */
-    static Segment forgotten(Origin origin, long from, long forgotten) {
-        return new Segment(origin, from, from, 0, forgotten, List.of());
+    /** Returns an empty segment that tells a peer below {@code collected} to run a full reconciliation. */
+    static Segment collectedNotice(Origin origin, long from, long collected) {
+        return new Segment(origin, from, from, 0, collected, List.of());
     }
 }

@@ -5,33 +5,30 @@ import dev.grapevine.wire.Hash;
 import java.util.Arrays;
 
 /**
- * One value of an entry, with the dot (origin and version) of the write that made it. Concurrent writes leave several
- * siblings.
+ * One value of an entry, with the dot (origin and version) of its write. Concurrent writes leave several siblings.
  *
- * @param origin the origin that wrote it
- * @param version the origin's number for the write, {@code >= 1}
- * @param timestamp hybrid logical clock of the write  (milliseconds in the upper 48 bits), 0 if none is kept
- * @param value the written value
+ * @param version the origin's sequence number for the write, {@code >= 1}
+ * @param timestamp hybrid logical time of the write (milliseconds in the upper 48 bits); 0 if none is kept
  */
 public record Sibling(Origin origin, long version, long timestamp, Value value) implements Comparable<Sibling> {
-    static final Sibling EXAMPLE = new Sibling(Origin.writer(0), 1, 0, Value.REMOVED);
+    static final Sibling PROTOTYPE = new Sibling(Origin.writer(0), 1, 0, Value.DELETED);
 
-    /** @param past of the entry {@code key} */
-    Sibling pass(Fields f, StateKey key, VersionVector past) {
-        Origin by = origin.pass(f);
+    /** Visits a sibling of the entry with this key and version vector. */
+    Sibling visitFields(Fields f, StateKey key, VersionVector vector) {
+        Origin writer = origin.visitFields(f);
         long number = f.varint(version, 1, Origin.MAX_VERSION);
-        int kind = f.u8(value.isRemoval() ? 2 : timestamp == 0 ? 0 : 1, 0, 2);
+        int kind = f.u8(value.isDelete() ? 2 : timestamp == 0 ? 0 : 1, 0, 2);
         long time = kind == 0 ? 0 : f.i64(timestamp);
-        Value passed = kind == 2 ? Value.REMOVED : value.pass(f);
+        Value passed = kind == 2 ? Value.DELETED : value.visitFields(f);
         if (!f.isReading()) return this;
-        // A removal is a value only in last-writer-wins maps.
-        f.check(time >= 0 && (kind < 2 || Namespaces.isLww(key)) && past.covers(by, number));
-        return new Sibling(by, number, time, passed);
+        // A delete is a value only in LWW maps.
+        f.check(time >= 0 && (kind < 2 || Namespaces.isLww(key)) && vector.covers(writer, number));
+        return new Sibling(writer, number, time, passed);
     }
 
-    /** Whether that past includes this write. */
-    boolean isIn(VersionVector past) {
-        return past.covers(origin, version);
+    /** Returns whether that version vector covers this write. */
+    boolean isCoveredBy(VersionVector vector) {
+        return vector.covers(origin, version);
     }
 
     boolean sameDot(Sibling other) {
@@ -42,7 +39,7 @@ public record Sibling(Origin origin, long version, long timestamp, Value value) 
         return Hash.join(origin.hash(), version);
     }
 
-    /** By dot. */
+    /** Orders by dot. */
     @Override
     public int compareTo(Sibling other) {
         int order = origin.compareTo(other.origin);

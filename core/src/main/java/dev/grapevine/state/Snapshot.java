@@ -6,50 +6,50 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an earlier process of this node knew. Most entries are small. They enter a new store all at once, and what only
- * other nodes need of them is prepared later ({@link Repairs#restored}).
+ * The state of an earlier process of this node. Small entries, which are the majority, are bulk-loaded; the indexes
+ * that only replication needs are built later ({@link FullReconciliation#onRestored}).
  *
- * @param items known entries, in any order
+ * @param items the entries, in any order
  * @param completed how far each origin was complete
- * @param collected how far removals were forgotten
+ * @param collected how far its tombstones were collected
  */
 record Snapshot(List<Saved> items, VersionVector completed, VersionVector collected) {
     /**
      * One key.
      *
-     * @param known with the bytes of large values, as far as they are here
-     * @param shown the same, or what is visible until the missing bytes are here
+     * @param known the latest entry, with the bytes of large values where available
+     * @param visible the same, or what readers see until the missing bytes arrive
      */
-    record Saved(StateKey key, Entry known, Entry shown) {}
+    record Saved(StateKey key, Entry known, Entry visible) {}
 
-    /** Adds all entries to a store that has none of their keys. Nobody saw an earlier state, so it is no change. */
+    /** Adds all entries to a store that has none of their keys, without publishing changes. */
     void fill(StateStore store) {
         List<Saved> small = new ArrayList<>(items.size());
         List<Saved> large = new ArrayList<>();
-        items.forEach(each -> (each.known().isSmall() ? small : large).add(each));
-        Comparator<Saved> byKey = (one, other) -> one.key().compareTo(other.key()); // mostly they are in order
+        items.forEach(saved -> (saved.known().isSmall() ? small : large).add(saved));
+        Comparator<Saved> byKey = (first, second) -> first.key().compareTo(second.key()); // usually already sorted
         small.sort(byKey);
         large.sort(byKey);
 
-        for (Saved each : large) store.replace(each.key(), Entry.ABSENT, each.known());
-        for (Saved each : large) if (store.pending.containsKey(each.key())) store.shown.put(each.key(), each.shown());
-        store.shown.changes.clear();
-        store.resetDone(completed, collected);
+        for (Saved saved : large) store.replace(saved.key(), Entry.ABSENT, saved.known());
+        for (Saved saved : large) if (store.pending.containsKey(saved.key())) store.visible.put(saved.key(), saved.visible());
+        store.visible.changes.clear();
+        store.finishReset(completed, collected);
         if (small.isEmpty()) return;
 
-        List<Map.Entry<StateKey, Entry>> visible = new ArrayList<>(small.size());
-        small.forEach(each -> visible.add(addSmall(store, each.key(), each.known())));
-        store.shown.fill(visible);
+        List<Map.Entry<StateKey, Entry>> loaded = new ArrayList<>(small.size());
+        small.forEach(saved -> loaded.add(addSmall(store, saved.key(), saved.known())));
+        store.visible.fill(loaded);
         for (OriginLog log : store.logs.all()) store.logs.changed(log);
     }
 
     private static Map.Entry<StateKey, Entry> addSmall(StateStore store, StateKey key, Entry entry) {
         Map.Entry<StateKey, Entry> item = Map.entry(key, entry);
-        store.contents.replaced(key, Entry.ABSENT, entry);
-        VersionVector past = entry.context();
-        for (int i = 0; i < past.size(); i++) store.logs.of(past.origin(i)).add(item, past.version(i));
-        store.garbage.changed(key, entry);
-        if (!entry.hasValue()) store.watcher.replaced(key, Entry.ABSENT, entry);
+        store.largeValues.onReplaced(key, Entry.ABSENT, entry);
+        VersionVector vector = entry.context();
+        for (int i = 0; i < vector.size(); i++) store.logs.of(vector.origin(i)).add(item, vector.version(i));
+        store.collector.onChanged(key, entry);
+        if (!entry.hasValue()) store.listener.onReplaced(key, Entry.ABSENT, entry);
         return item;
     }
 }

@@ -7,45 +7,47 @@ import org.jspecify.annotations.Nullable;
 /** The application's commands to replicated state. */
 public sealed interface StateCommand extends Command {
     /**
-     * Writes or removes a value; answered with the {@link LocalWrite} once flow control allows it.
+     * Writes or deletes a value. Completes with a {@link LocalWrite} once flow control admits it.
      *
-     * @param key a fact of this node, or a shared entry
-     * @param value at most 16 MiB; null to remove
-     * @param context what the author saw of the entry, as {@link VersionVector#bytes}; null for everything that this node has
-     * @param timestamped whether the value gets a hybrid logical time
+     * @param key in this node's node state, or a shared entry
+     * @param value at most 16 MiB; null to delete
+     * @param context the causal context that the author read, as {@link VersionVector#bytes}; null to replace
+     *     everything that this node has
+     * @param timestamped whether the value gets a hybrid logical timestamp
      */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Write(StateKey key, byte @Nullable [] value, byte @Nullable [] context, boolean timestamped)
             implements StateCommand {}
 
-    /** Adds {@code by} to a counter; may be negative. Answered with the {@link LocalWrite}. */
+    /** Adds {@code delta}, which may be negative, to a counter. Completes with a {@link LocalWrite}. */
     record Increment(String counter, long delta) implements StateCommand {}
 
     /**
-     * Waits until enough members have an update of this node; answered with a {@link ReplicationProgress}.
+     * Waits until enough members have a write of this node. Completes with a {@link ReplicationProgress}.
      *
-     * @param runId of the {@link LocalWrite}'s origin
-     * @param version of the update
-     * @param members how many, this node included; 0 for a majority of all members, failed ones included; -1 for all
-     *     live ones, if these are a majority. Without a number, a node that was given seeds waits until it has met another member
+     * @param runId of the write's origin
+     * @param version of the write
+     * @param members how many, including this node; 0 for a majority of all members, including failed ones; -1 for all
+     *     live members, provided they are a majority. With 0 or -1, a node that has seeds first waits until it has
+     *     joined
      */
     record AwaitReplication(StateKey key, long runId, long version, int members) implements StateCommand {
-        /** Waits for this update. */
+        /** Creates the command for this write. */
         public AwaitReplication(LocalWrite write, int members) {
             this(write.key(), write.origin().runId(), write.version(), members);
         }
     }
 
     /**
-     * Returns stored {@link StateEvent.Persist} items to a new process, before all other inputs. May come in pieces. This
-     * node writes its own facts again. If something is missing or unreadable, it compares all shared entries with those of
-     * others. Answered with {@code true}; refused if this node has entries already.
+     * Loads persisted {@link StateEvent.Persist} records into a new process, in one or more batches and before any
+     * other input. The node rewrites its own node state. If records are missing or corrupt, it runs a full
+     * reconciliation. Completes with {@code true}; rejected if the node already has entries.
      *
-     * @param intact whether the disk has lost nothing
-     * @param more whether further pieces follow; all take effect with the last
+     * @param intact whether the storage has lost nothing
+     * @param more whether further batches follow; all take effect with the last
      */
     record Restore(List<StorageRecord> items, boolean intact, boolean more) implements StateCommand {}
 
-    /** Reports for a minute how many members have this node's writes. Answered with {@code true}. */
+    /** Publishes {@link StateEvent.ConvergenceChanged} events for the next minute. Completes with {@code true}. */
     record TrackConvergence() implements StateCommand {}
 }

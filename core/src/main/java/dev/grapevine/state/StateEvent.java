@@ -7,8 +7,8 @@ import java.util.List;
 /** A change of replicated state as this node sees it. */
 public sealed interface StateEvent extends Event {
     /**
-     * A key has other values than before. Each change is published once. The changes of one owner's facts come in the
-     * order of their versions, but a value above 1 KiB comes when its bytes are here.
+     * A key's values changed. Each change is published once. Changes to one node's state arrive in version order,
+     * except that a value above 1 KiB is published when its bytes have arrived.
      *
      * @param before {@link Entry#hasValue} shows whether there was a value
      * @param after {@link Entry#hasValue} shows whether there is a value
@@ -16,28 +16,28 @@ public sealed interface StateEvent extends Event {
     record Changed(StateKey key, Entry before, Entry after) implements StateEvent {}
 
     /**
-     * The facts of a node's earlier process are gone, since the node left or restarted; {@code keys} still had a value.
+     * The node state of an ended process expired, because the node left or restarted; {@code keys} still had a value.
      */
     record NodeStateExpired(String node, long generation, int keys) implements StateEvent {}
 
     /**
-     * Changes to store on disk: shared entries and this node's own facts. Published only if there is a disk ({@link
-     * StateReplica#enablePersistence}), and before the answer to the write that caused it. The disk must store each event completely
-     * or not at all, and in order. Then {@link StateCommand.Restore} accepts whatever is left after a crash.
+     * Changes to persist: shared entries and this node's own node state. Published only after {@link
+     * StateReplica#enablePersistence}, and before the write that caused them completes. The storage must apply events
+     * atomically and in order; {@link StateCommand.Restore} then accepts whatever survives a crash.
      */
     record Persist(List<StorageRecord> items) implements StateEvent {}
 
     /**
-     * A large value is lost: its author's process has ended, and no member has the bytes although all are live. This
-     * node removes the value for everybody.
+     * A large value is lost: its writer's process has ended, and no member has the bytes although all are live. This
+     * node deletes the value cluster-wide.
      *
-     * @param delete this node's update
+     * @param delete this node's write
      */
     record ValueLost(LocalWrite delete) implements StateEvent {}
 
     /** How many members have this node's writes; see {@link Convergence}. */
     record ConvergenceChanged(Convergence convergence) implements StateEvent {}
 
-    /** This node ignores a peer's updates because it has reached its limit. */
+    /** This node is ignoring peers' updates because its size limit is exceeded. */
     record CapacityExceeded(long bytes, long limit) implements StateEvent {}
 }

@@ -5,54 +5,55 @@ import dev.grapevine.wire.Hash;
 import dev.grapevine.wire.Wire;
 
 /**
- * The name of an entry.
+ * The key of an entry.
  *
- * @param owner the node that owns this fact; empty for a shared entry
- * @param namespace the collection of a shared entry, at most {@value #MAX_NAMESPACE_BYTES} bytes of UTF-8; empty for a fact
- * @param name within the collection or among the owner's facts, at most {@value #MAX_NAME_BYTES} bytes of UTF-8
+ * @param owner the node whose node state this is; empty for a shared entry
+ * @param namespace the collection of a shared entry, at most {@value #MAX_NAMESPACE_BYTES} bytes of UTF-8; empty for
+ *     node state
+ * @param name within the collection or node state, at most {@value #MAX_NAME_BYTES} bytes of UTF-8
  */
 public record StateKey(String owner, String namespace, String name) implements Comparable<StateKey> {
-    /** Most bytes of a collection's name, including the letter for its kind. */
+    /** Maximum size of a namespace, including its type prefix. */
     public static final int MAX_NAMESPACE_BYTES = 128;
 
     /** Most bytes of a key. */
     public static final int MAX_NAME_BYTES = 255;
 
     /**
-     * How the names of the facts begin by which members hand over the keys of rings. The whole cluster waits for these
-     * facts, so they do not wait behind other writes.
+     * The prefix of the node state keys that coordinate ring hand-off. The whole cluster waits for them, so they bypass
+     * flow control.
      */
     public static final String RING_PREFIX = "ring/";
 
     public StateKey {
-        check("the owner", owner, Origin.MAX_NODE_BYTES);
-        check("the name of a collection", namespace, MAX_NAMESPACE_BYTES);
-        check("the key", name, MAX_NAME_BYTES);
+        check("owner", owner, Origin.MAX_NODE_BYTES);
+        check("collection name", namespace, MAX_NAMESPACE_BYTES);
+        check("key", name, MAX_NAME_BYTES);
         if (owner.isEmpty() == namespace.isEmpty())
-            throw new IllegalArgumentException("an entry has an owner or a collection, and not both");
+            throw new IllegalArgumentException("exactly one of owner and namespace must be set");
     }
 
-    static final StateKey EXAMPLE = shared("-", "");
+    static final StateKey PROTOTYPE = shared("-", "");
 
-    StateKey pass(Fields f) {
-        return pass(f, f.string(owner, 0, Origin.MAX_NODE_BYTES));
+    StateKey visitFields(Fields f) {
+        return visitFields(f, f.string(owner, 0, Origin.MAX_NODE_BYTES));
     }
 
-    /** Passes a key of this owner, empty for a shared entry. */
-    StateKey pass(Fields f, String owner) {
-        String passedSpace = owner.isEmpty() ? f.string(namespace, 1, MAX_NAMESPACE_BYTES) : "";
+    /** Visits a key of this owner, which is empty for a shared entry. */
+    StateKey visitFields(Fields f, String owner) {
+        String visitedNamespace = owner.isEmpty() ? f.string(namespace, 1, MAX_NAMESPACE_BYTES) : "";
         String passedName = f.string(name, 0, MAX_NAME_BYTES);
         if (!f.isReading()) return this;
         return new StateKey(
-                owner, passedSpace.equals(namespace) ? namespace : passedSpace, passedName); // share equal texts
+                owner, visitedNamespace.equals(namespace) ? namespace : visitedNamespace, passedName); // share equal strings
     }
 
-    /** A fact of a node. */
+    /** Returns a key in a node's state, which only that node may write. */
     public static StateKey nodeState(String owner, String name) {
         return new StateKey(owner, "", name);
     }
 
-    /** An entry of a collection that any node may write. */
+    /** Returns a key in a collection, which any node may write. */
     public static StateKey shared(String namespace, String name) {
         return new StateKey("", namespace, name);
     }
@@ -62,7 +63,7 @@ public record StateKey(String owner, String namespace, String name) implements C
         return owner.isEmpty();
     }
 
-    /** Whether this is a fact whose name begins with {@link #RING_PREFIX}. */
+    /** Returns whether this is a node state key that starts with {@link #RING_PREFIX}. */
     public boolean isRingKey() {
         return !isShared() && name.startsWith(RING_PREFIX);
     }
@@ -71,15 +72,15 @@ public record StateKey(String owner, String namespace, String name) implements C
         return Hash.join(Hash.join(Hash.of(owner), Hash.of(namespace)), Hash.of(name));
     }
 
-    private static void check(String what, String text, int max) {
+    private static void check(String field, String text, int max) {
         if (3 * text.length() <= max) return; // no need to count
         int bytes = Wire.utf8Size(text);
         if (bytes > max)
-            throw new IllegalArgumentException(what + " has " + bytes + " bytes of UTF-8, the limit is " + max);
+            throw new IllegalArgumentException(field + " is " + bytes + " bytes of UTF-8, the limit is " + max);
     }
 
     @Override
-    public int hashCode() { // a record's own method is slow until the JVM has compiled its callers for good
+    public int hashCode() { // hot path: the generated method is slow until its callers are fully JIT-compiled
         return 31 * (31 * owner.hashCode() + namespace.hashCode()) + name.hashCode();
     }
 
@@ -90,8 +91,8 @@ public record StateKey(String owner, String namespace, String name) implements C
         return order == 0 ? name.compareTo(other.name) : order;
     }
 
-    private static int compare(String one, String other) {
-        return one.equals(other) ? 0 : one.compareTo(other); // mostly the same object
+    private static int compare(String first, String other) {
+        return first.equals(other) ? 0 : first.compareTo(other); // usually the same instance
     }
 
     @Override

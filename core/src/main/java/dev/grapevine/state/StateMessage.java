@@ -11,8 +11,8 @@ import java.util.List;
 
 /** The messages of replicated state ({@code docs/protocols/state.md}). */
 public sealed interface StateMessage extends Encodable {
-    /** A message ready to send. A received message is one of the others. */
-    @SuppressWarnings("ArrayRecordComponent") // made once, never compared
+    /** A pre-encoded outgoing message. Received messages are always one of the other types. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Encoded(byte[] bytes) implements StateMessage {
         static Encoded of(StateMessage message) {
             Fields out = Fields.growingWriter();
@@ -30,81 +30,81 @@ public sealed interface StateMessage extends Encodable {
     /**
      * How far the sender has read an origin's updates; {@code origin} is {@link Origin#hash}.
      *
-     * @param beyond stands for updates that the sender has above {@code version}, 0 for none
+     * @param beyond a hash of the updates that the sender has above {@code version}, 0 for none
      */
-    record Mark(long origin, long version, int beyond) {
-        private static final Mark EXAMPLE = new Mark(0, 0, 0);
+    record OriginVersion(long origin, long version, int beyond) {
+        private static final OriginVersion PROTOTYPE = new OriginVersion(0, 0, 0);
 
-        private Mark pass(Fields f) {
-            long of = f.i64(origin);
+        private OriginVersion visitFields(Fields f) {
+            long originHash = f.i64(origin);
             long passed = f.varint(version << 1 | (beyond == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
-            return new Mark(of, passed >>> 1, (passed & 1) == 0 ? 0 : f.i32(beyond));
+            return new OriginVersion(originHash, passed >>> 1, (passed & 1) == 0 ? 0 : f.i32(beyond));
         }
     }
 
     /**
-     * Begins an exchange: hashes of everything that the sender has, and its recent changes, which usually include the
-     * few differences.
+     * Starts an exchange: hashes over all of the sender's origins, and its recent changes, which usually explain any
+     * difference.
      *
-     * @param hashes one, or several by the leading bits of the origins' hashes
-     * @param content a hash of the visible values; 0 while they change
-     * @param allowed rate of updates that the sender may make, per second and times 1000, for flow control
-     * @param wanted rate that the sender would like to have
+     * @param hashes one, or one per bucket of the origins' leading hash bits
+     * @param content a hash of the visible values; 0 while they are changing
+     * @param allowed the sender's write rate limit, in thousandths of an update per second
+     * @param demand the rate that the sender would like, in the same unit
      */
-    record Summary(int[] hashes, int content, long allowed, long wanted, List<Mark> recent) implements StateMessage {}
+    record Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent) implements StateMessage {}
 
-    /** Answers a {@link Summary} with the receiver's new rate. */
+    /** The reply to a {@link Summary} with the receiver's new rate limit. */
     record Rate(long allowed) implements StateMessage {}
 
     /**
      * The versions that the sender has.
      *
-     * @param buckets how many hashes were compared; 0 if the marks are in no order
-     * @param listed the buckets whose marks are all here
+     * @param buckets how many hashes were compared; 0 if this is only an offer
+     * @param listed the buckets whose origins are all included
      */
-    record Digests(int buckets, List<Integer> listed, List<Mark> marks) implements StateMessage {}
+    record Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) implements StateMessage {}
 
     /** Requests the updates of these origins above these versions. */
-    record Request(List<Mark> marks) implements StateMessage {}
+    record Request(List<OriginVersion> versions) implements StateMessage {}
 
     /**
-     * Updates.
+     * Carries updates.
      *
-     * @param more whether the sender stopped because of its budget
-     * @param relayedBytes the size of this message if all members get it, since the receiver then passes it on; else 0
+     * @param more whether the sender's budget truncated it
+     * @param relayedBytes the size of this message if it is a broadcast, which the receiver forwards; otherwise 0
      */
     record Delta(List<Segment> segments, boolean more, int relayedBytes) implements StateMessage {
-        /** Updates for one member. */
+        /** Creates a delta for one member. */
         public Delta(List<Segment> segments, boolean more) {
             this(segments, more, 0);
         }
     }
 
     /**
-     * Collects which members have seen a cut, with one bit per member of the view in the order of their names.
+     * Collects which members have seen a cut, with one bit per member of the view in name order.
      *
-     * @param id random number of the watch
+     * @param id random id of the watch
      * @param view hash of the view's members
      * @param cut versions to be seen
      * @param bits bit {@code i % 8} of byte {@code i / 8}: member {@code i} has seen the cut
-     * @param reply whether this answers another one
-     * @param next how many members after the receiver get the watch through it
+     * @param reply whether this is a reply
+     * @param subtree how many members after the receiver get the watch through it
      */
-    record Watch(long id, long view, List<Mark> cut, byte[] bits, boolean reply, int next) implements StateMessage {}
+    record Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree) implements StateMessage {}
 
-    /** Compares all entries by their ids ({@link Repairs}). */
+    /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
     record Comparison(ReconcileMessage message) implements StateMessage {}
 
     /**
-     * The initiator of a comparison knows the differences. It requests entries, and the responder's progress after them.
+     * The initiator's request for the differing entries, to be followed by the responder's progress.
      *
-     * @param exchange the number of the comparison, {@code 0..255}
-     * @param others whether it has just these ids, and needs all other entries
+     * @param exchange the session's number, {@code 0..255}
+     * @param allOthers whether the initiator has only these ids and needs all other entries
      * @param ids of entries
-     * @param keys further keys whose present state it needs
-     * @param old writers of its differing entries, since the responder may have put them aside
+     * @param keys further keys whose current entries it needs
+     * @param referenced origins of its differing entries, which the responder may have archived
      */
-    record Fetch(int exchange, boolean others, long[] ids, List<StateKey> keys, long[] old) implements StateMessage {}
+    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced) implements StateMessage {}
 
     /** The present state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
     record Entries(int exchange, List<KeyedEntry> items) implements StateMessage {}
@@ -112,17 +112,17 @@ public sealed interface StateMessage extends Encodable {
     /**
      * All requested entries were sent.
      *
-     * @param given how many in this comparison
+     * @param sentCount how many in this session
      * @param lacking those of the initiator's ids that the sender lacks, if the initiator listed them
-     * @param seen the updates that the sender had completed at the first request
-     * @param collected up to where it has forgotten removals
-     * @param ages of the origins that are over and left nothing, milliseconds
+     * @param seen the versions that the sender had completed at the first request
+     * @param collected how far it has collected tombstones
+     * @param ages of its retired origins, in milliseconds
      */
     record Finished(
-            int exchange, int given, long[] lacking, VersionVector seen, VersionVector collected, VersionVector ages)
+            int exchange, int sentCount, long[] lacking, VersionVector seen, VersionVector collected, VersionVector ages)
             implements StateMessage {}
 
-    /** Moves the bytes of a large value. */
+    /** Transfers the bytes of a large value. */
     record Transfer(TransferMessage message) implements StateMessage {}
 
     /** Most hashes in a {@link Summary}. */
@@ -150,64 +150,64 @@ public sealed interface StateMessage extends Encodable {
     @Override
     default StateMessage visitFields(Fields f) {
         return switch (f.typeTag(this, Examples.ALL)) {
-            case Summary(int[] hashes, int content, long allowed, long wanted, List<Mark> recent) -> {
-                int[] all = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
-                f.check(Integer.bitCount(all.length) == 1);
-                yield new Summary(all, f.i32(content), rate(allowed, f), rate(wanted, f), marks(recent, f));
+            case Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent) -> {
+                int[] visited = f.ints(hashes, f.varint(hashes.length, 1, MAX_HASHES));
+                f.check(Integer.bitCount(visited.length) == 1);
+                yield new Summary(visited, f.i32(content), rate(allowed, f), rate(demand, f), versions(recent, f));
             }
             case Rate(long allowed) -> new Rate(rate(allowed, f));
-            case Digests(int buckets, List<Integer> listed, List<Mark> marks) -> {
+            case Digests(int buckets, List<Integer> listed, List<OriginVersion> versions) -> {
                 int count = f.varint(buckets, 0, MAX_HASHES);
                 f.check(Integer.bitCount(count) <= 1);
                 int last = Math.max(0, count - 1);
-                List<Integer> all = f.list(listed, Integer.MAX_VALUE, 1, 0, (each, same) -> f.varint(each, 0, last));
-                yield new Digests(count, all, marks(marks, f));
+                List<Integer> visited = f.list(listed, Integer.MAX_VALUE, 1, 0, (element, fields) -> f.varint(element, 0, last));
+                yield new Digests(count, visited, versions(versions, f));
             }
-            case Request(List<Mark> marks) -> new Request(marks(marks, f));
+            case Request(List<OriginVersion> versions) -> new Request(versions(versions, f));
             case Delta(List<Segment> segments, boolean more, int relayedBytes) -> {
-                boolean toAll = f.flag(relayedBytes > 0);
-                List<Segment> all = f.terminatedList(segments, Segment.EXAMPLE, each -> each.pass(f));
-                yield new Delta(all, f.flag(more), toAll ? f.sizeBytes() : 0);
+                boolean broadcast = f.flag(relayedBytes > 0);
+                List<Segment> visited = f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
+                yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
             }
-            case Watch(long id, long view, List<Mark> cut, byte[] bits, boolean reply, int next) ->
+            case Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree) ->
                 new Watch(
                         f.i64(id),
                         f.i64(view),
-                        marks(cut, f),
+                        versions(cut, f),
                         f.bytes(bits, MAX_VIEW / 8),
                         f.flag(reply),
-                        f.varint(next, 0, MAX_VIEW));
-            case Comparison(ReconcileMessage about) -> new Comparison(about.visitFields(f));
-            case Fetch(int exchange, boolean others, long[] ids, List<StateKey> keys, long[] old) ->
+                        f.varint(subtree, 0, MAX_VIEW));
+            case Comparison(ReconcileMessage inner) -> new Comparison(inner.visitFields(f));
+            case Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced) ->
                 new Fetch(
                         f.u8(exchange),
-                        f.flag(others),
+                        f.flag(allOthers),
                         f.ids(ids, Integer.MAX_VALUE),
-                        f.list(keys, Integer.MAX_VALUE, 3, StateKey.EXAMPLE, StateKey::pass),
-                        f.longs(old, Integer.MAX_VALUE));
+                        f.list(keys, Integer.MAX_VALUE, 3, StateKey.PROTOTYPE, StateKey::visitFields),
+                        f.longs(referenced, Integer.MAX_VALUE));
             case Entries(int exchange, List<KeyedEntry> items) -> {
-                KeyedEntry example = new KeyedEntry(StateKey.EXAMPLE, Entry.ABSENT);
-                yield new Entries(f.u8(exchange), f.list(items, Integer.MAX_VALUE, 5, example, (item, same) -> {
-                    StateKey key = item.key().pass(f);
-                    return new KeyedEntry(key, item.entry().pass(f, key));
+                KeyedEntry prototype = new KeyedEntry(StateKey.PROTOTYPE, Entry.ABSENT);
+                yield new Entries(f.u8(exchange), f.list(items, Integer.MAX_VALUE, 5, prototype, (item, fields) -> {
+                    StateKey key = item.key().visitFields(f);
+                    return new KeyedEntry(key, item.entry().visitFields(f, key));
                 }));
             }
             case Finished(
                     int exchange,
-                    int given,
+                    int sentCount,
                     long[] lacking,
                     VersionVector seen,
                     VersionVector collected,
                     VersionVector ages) ->
                 new Finished(
                         f.u8(exchange),
-                        f.varint(given, 0, Integer.MAX_VALUE),
+                        f.varint(sentCount, 0, Integer.MAX_VALUE),
                         f.ids(lacking, Integer.MAX_VALUE),
-                        seen.pass(f),
-                        collected.pass(f),
-                        ages.pass(f));
-            case Transfer(TransferMessage about) -> new Transfer(about.visitFields(f));
-            case Encoded encoded -> throw new IllegalArgumentException("this message is encoded already");
+                        seen.visitFields(f),
+                        collected.visitFields(f),
+                        ages.visitFields(f));
+            case Transfer(TransferMessage inner) -> new Transfer(inner.visitFields(f));
+            case Encoded encoded -> throw new IllegalArgumentException("message is already encoded");
         };
     }
 
@@ -215,14 +215,14 @@ public sealed interface StateMessage extends Encodable {
         return f.varint(rate, 0, Origin.MAX_VERSION);
     }
 
-    private static List<Mark> marks(List<Mark> marks, Fields f) {
-        return f.list(marks, Integer.MAX_VALUE, 9, Mark.EXAMPLE, Mark::pass);
+    private static List<OriginVersion> versions(List<OriginVersion> versions, Fields f) {
+        return f.list(versions, Integer.MAX_VALUE, 9, OriginVersion.PROTOTYPE, OriginVersion::visitFields);
     }
 
     /**
-     * Reads a message that fills the rest of {@code from}.
+     * Decodes a message that fills the rest of {@code from}.
      *
-     * @throws MalformedPacketException if these bytes are no message, or exceed a limit
+     * @throws MalformedPacketException if the bytes are not a valid message or exceed a limit
      */
     static StateMessage decode(ByteBuffer from) {
         Fields f = Fields.reader(from);

@@ -33,12 +33,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates the state of one node. It exchanges updates with peers by scuttlebutt reconciliation, with digests only of
- * what differs, within a byte budget.
+ * One node's replica of the cluster state, synchronized by Scuttlebutt reconciliation within a byte budget.
  *
- * <p>{@link StateStore} keeps the entries. {@link Writes} makes local writes. {@link Scuttlebutt} finds what two nodes
- * lack, and {@link Deltas} sends it. {@link LargeValues} fetches large values. {@link Repairs} compares all entries if
- * versions cannot show what is missing. {@link Watches} learns which members have an update.
+ * <p>{@link StateStore} holds the entries and {@link WriteQueue} applies local writes. {@link Scuttlebutt} finds what
+ * two nodes lack, {@link DeltaExchange} sends it, and {@link LargeValueFetcher} transfers large values. {@link
+ * FullReconciliation} takes over when versions cannot show what is missing. {@link StabilityTracker} learns which
+ * members have an update.
  */
 public final class StateReplica implements Protocol<StateMessage, StateCommand> {
     enum Timer {
@@ -49,12 +49,12 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         GOSSIP,
         COLLECT,
         SEARCH,
-        RETIRE,
-        BURY
+        EXPIRE_LWW_TOMBSTONES,
+        EXPIRE
     }
 
-    private static final long MAX_OUTRUN = 1L << 56; // leaves as many numbers again
-    private static final long MAX_REST_NANOS = 60_000_000_000L;
+    private static final long MAX_REFUTED_VERSION = 1L << 56; // leaves ample room below MAX_VERSION
+    private static final long MAX_REFUTE_BACKOFF_NANOS = 60_000_000_000L;
     private static final int REPAIR_ROUNDS = 3;
 
     final StateSettings settings;
@@ -65,171 +65,173 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     final FlowControl flow;
     final HybridClock clock = new HybridClock();
     final Scuttlebutt scuttlebutt;
-    final Deltas deltas;
-    final Repairs repairs;
-    private final LargeValues values;
-    private final Writes writes;
-    private final Watches watches;
-    private final Changes changes;
-    private final Removals removals;
-    private final EarlierLives earlierLives;
-    private @Nullable Restoring restoring; // until the last piece is here
-    private @Nullable Keeping keeping;
+    final DeltaExchange deltas;
+    final FullReconciliation reconciliation;
+    private final LargeValueFetcher largeValues;
+    private final WriteQueue writes;
+    private final StabilityTracker stability;
+    private final ChangePublisher changes;
+    private final LwwTombstones lwwTombstones;
+    private final RestartGrace restartGrace;
+    private @Nullable StateLoader loader; // until the last batch has arrived
+    private @Nullable StatePersister persister;
 
-    Origin facts;
+    Origin nodeState;
     Origin shared;
-    final Members members = new Members();
+    final ReplicaMembers members = new ReplicaMembers();
 
-    boolean isSeeking; // this node has yet to meet the cluster
+    boolean isJoining; // this node has not reached the cluster yet
     long nowNanos;
     int datagramBytes;
     private List<Effect<StateMessage>> effects = new ArrayList<>();
     private boolean started;
     private boolean hasWritten; // during this input
     private long exchangeUntilNanos;
-    private long outrunNanos = Long.MIN_VALUE / 2; // when this node last answered a false claim
-    private long restNanos;
+    private long refutedNanos = Long.MIN_VALUE / 2; // when this node last refuted a false version
+    private long refuteBackoffNanos;
     private long sentBytes;
 
     /**
+     * Creates a replica.
+     *
      * @param name of this node
      * @param generation of its process
-     * @param random for this node alone
+     * @param random exclusive to this node
      */
     public StateReplica(String name, long generation, StateSettings settings, RandomGenerator random) {
         this(name, generation, settings, random, new StateStore());
     }
 
-    /** @param store the state of an earlier process of this node; this replica owns it from now on */
+    /** Creates a replica that takes ownership of {@code store}, the state of an earlier process of this node. */
     StateReplica(String name, long generation, StateSettings settings, RandomGenerator random, StateStore store) {
         this.store = store;
         this.settings = settings;
         this.random = random;
-        facts = new Origin(name, generation, false);
+        nodeState = new Origin(name, generation, false);
         shared = new Origin(name, generation, true);
         budget = new ByteBudget(settings.bytesPerSecond(), settings.intervalNanos());
         flow = new FlowControl(settings.updatesPerSecond(), settings.intervalNanos());
         scuttlebutt = new Scuttlebutt(this);
-        deltas = new Deltas(this);
-        watches = new Watches(this);
-        values = new LargeValues(this);
-        writes = new Writes(this);
-        changes = new Changes(this);
-        repairs = new Repairs(this);
-        removals = new Removals(this);
-        earlierLives = new EarlierLives(this);
-        store.watcher = this::replaced;
+        deltas = new DeltaExchange(this);
+        stability = new StabilityTracker(this);
+        largeValues = new LargeValueFetcher(this);
+        writes = new WriteQueue(this);
+        changes = new ChangePublisher(this);
+        reconciliation = new FullReconciliation(this);
+        lwwTombstones = new LwwTombstones(this);
+        restartGrace = new RestartGrace(this);
+        store.listener = this::onReplaced;
     }
 
     /** Publishes {@link StateEvent.Persist} events from now on. */
     public void enablePersistence() {
-        keeping = new Keeping(store, facts.node());
+        persister = new StatePersister(store, nodeState.node());
     }
 
     /**
-     * The items of all {@link StateEvent.Persist} events so far, without those that later ones replaced. Other threads may
-     * call the suppliers.
+     * Returns a snapshot that is equivalent to all {@link StateEvent.Persist} events so far, for log compaction. Other
+     * threads may call the suppliers.
      */
     public List<Supplier<StorageRecord>> persistentRecords() {
-        return keeping == null ? List.of() : keeping.all();
+        return persister == null ? List.of() : persister.snapshot();
     }
 
-    private void replaced(StateKey key, Entry before, Entry after) {
-        repairs.replaced(key, before, after);
-        removals.replaced(key, after);
-        if (keeping != null) keeping.replaced(key, before, after);
+    private void onReplaced(StateKey key, Entry before, Entry after) {
+        reconciliation.onReplaced(key, before, after);
+        lwwTombstones.onReplaced(key, after);
+        if (persister != null) persister.onReplaced(key, before, after);
     }
 
     // ---- inputs ----
 
-    /** Looks at the members first, then handles the input and what is due, and publishes all changes at the end. */
+    /** Refreshes the members, handles the input and due timers, and then publishes all changes. */
     @Override
     public void handle(
-            Input<StateMessage, StateCommand> input, ProtocolContext moment, List<Effect<StateMessage>> effects) {
+            Input<StateMessage, StateCommand> input, ProtocolContext context, List<Effect<StateMessage>> effects) {
         this.effects = effects;
-        nowNanos = moment.nowNanos();
-        datagramBytes = moment.maxDatagramBytes();
-        clock.wallClock(moment.epochMillis());
-        isSeeking = moment.isJoining();
+        nowNanos = context.nowNanos();
+        datagramBytes = context.maxDatagramBytes();
+        clock.wallClock(context.epochMillis());
+        isJoining = context.isJoining();
         int first = effects.size();
-        flow.passed(nowNanos, deltas.hasSpareBytes());
-        look(input, moment);
+        flow.onTimeElapsed(nowNanos, deltas.hasSpareBytes());
+        refreshMembers(input, context);
         switch (input) {
             case Input.Received(Address from, StateMessage message) -> {
-                received(from, message);
-                values.fetch(from);
+                onMessage(from, message);
+                largeValues.fetch(from);
             }
             case Input.CommandReceived(long id, StateCommand command) -> {
                 try {
-                    commanded(id, command);
+                    onCommand(id, command);
                 } catch (IllegalArgumentException e) {
                     effects.add(new Effect.Reject<>(id, String.valueOf(e.getMessage())));
                 }
             }
             case Input.DigestMismatch(Address peer) -> scuttlebutt.begin(peer);
-            default -> {} // updates that got lost on a broken stream are requested again
+            default -> {} // updates lost on a failed stream are requested again
         }
         tick();
-        if (store.renew(shared)) wrote(shared);
-        if (hasWritten) continueExchanges(deltas.spread());
+        if (store.repeatDeletes(shared)) onLocalWrite(shared);
+        if (hasWritten) continueExchanges(deltas.broadcast());
         hasWritten = false;
         changes.publish();
-        StateEvent kept = keeping == null ? null : keeping.changes();
-        if (kept != null) effects.add(first, new Effect.Publish<>(kept)); // before any answer
+        StateEvent persist = persister == null ? null : persister.pollChanges();
+        if (persist != null) effects.add(first, new Effect.Publish<>(persist)); // before any command completes
     }
 
-    private void commanded(long id, StateCommand command) {
+    private void onCommand(long id, StateCommand command) {
         switch (command) {
             case StateCommand.Write write -> writes.submit(id, write);
             case StateCommand.Increment count -> writes.submit(id, count);
-            case StateCommand.AwaitReplication(StateKey key, long life, long version, int wanted) -> {
-                Origin origin = key.isShared() ? Origin.writer(life) : new Origin(facts.node(), life, false);
-                watches.await(id, new LocalWrite(key, origin, version), wanted);
+            case StateCommand.AwaitReplication(StateKey key, long runId, long version, int replicas) -> {
+                Origin origin = key.isShared() ? Origin.writer(runId) : new Origin(nodeState.node(), runId, false);
+                stability.addWait(id, new LocalWrite(key, origin, version), replicas);
             }
             case StateCommand.TrackConvergence() -> {
-                watches.follow();
-                answer(id, true);
+                stability.trackConvergence();
+                complete(id, true);
             }
             case StateCommand.Restore restore -> {
                 restore(restore);
-                answer(id, true);
+                complete(id, true);
             }
         }
     }
 
-    private void received(Address from, StateMessage message) {
+    private void onMessage(Address from, StateMessage message) {
         switch (message) {
-            case Summary summary -> scuttlebutt.received(from, summary);
-            case Rate(long allowed) -> flow.agreed(allowed / 1000.0);
-            case Digests digests -> scuttlebutt.received(from, digests);
-            case Request request -> scuttlebutt.received(from, request);
-            case Delta delta -> deltas.received(from, delta);
-            case Watch watch -> watches.received(from, watch);
-            case Comparison(ReconcileMessage compare) -> repairs.received(from, compare);
-            case Fetch fetch -> repairs.received(from, fetch);
-            case Entries entries -> repairs.received(from, entries);
-            case Finished finished -> repairs.received(from, finished);
-            case Transfer(TransferMessage transfer) -> values.received(from, transfer);
-            case Encoded encoded -> throw new IllegalArgumentException("a message that was not decoded");
+            case Summary summary -> scuttlebutt.onMessage(from, summary);
+            case Rate(long allowed) -> flow.setRate(allowed / 1000.0);
+            case Digests digests -> scuttlebutt.onMessage(from, digests);
+            case Request request -> scuttlebutt.onMessage(from, request);
+            case Delta delta -> deltas.onDelta(from, delta);
+            case Watch watch -> stability.onMessage(from, watch);
+            case Comparison(ReconcileMessage compare) -> reconciliation.onMessage(from, compare);
+            case Fetch fetch -> reconciliation.onMessage(from, fetch);
+            case Entries entries -> reconciliation.onMessage(from, entries);
+            case Finished finished -> reconciliation.onMessage(from, finished);
+            case Transfer(TransferMessage transfer) -> largeValues.onMessage(from, transfer);
+            case Encoded encoded -> throw new IllegalArgumentException("message was not decoded");
         }
     }
 
-    private void restore(StateCommand.Restore piece) {
+    private void restore(StateCommand.Restore batch) {
         if (!store.entries().isEmpty() || !store.pending.isEmpty())
-            throw new IllegalArgumentException("stored state must return before this node has any other");
-        Restoring all = restoring == null ? new Restoring(facts.node()) : restoring;
-        restoring = piece.more() ? all : null;
-        all.add(piece.items(), piece.intact());
-        if (piece.more()) return;
-        // The disk has all of it already, and the ids for comparisons are made later.
-        store.watcher = (key, before, after) -> removals.replaced(key, after);
-        all.fill(store, facts);
-        store.watcher = this::replaced;
-        repairs.restored();
-        if (keeping != null) keeping.restored(all);
-        store.logs.rest(nowNanos, 0); // a process may not live long enough to do that later
-        watches.forget(VersionVector.EMPTY);
-        if (digest() != 0) advanced();
+            throw new IllegalArgumentException("state can only be restored into an empty store");
+        StateLoader activeLoader = loader == null ? new StateLoader(nodeState.node()) : loader;
+        loader = batch.more() ? activeLoader : null;
+        activeLoader.add(batch.items(), batch.intact());
+        if (batch.more()) return;
+        // All of it is already persisted, and the reconciliation ids are built later.
+        store.listener = (key, before, after) -> lwwTombstones.onReplaced(key, after);
+        activeLoader.fill(store, nodeState);
+        store.listener = this::onReplaced;
+        reconciliation.onRestored();
+        if (persister != null) persister.onRestored(activeLoader);
+        store.logs.archiveRetired(nowNanos, 0); // the process may not run long enough to do it later
+        stability.collectUpTo(VersionVector.EMPTY);
+        if (digest() != 0) onRemoteUpdate();
     }
 
     // ---- time ----
@@ -237,7 +239,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     @Override
     public long nextDeadlineNanos() {
         if (!started) return 0;
-        return Math.min(timers.nextDeadlineNanos(), Math.min(repairs.nextDeadlineNanos(), values.nextDeadlineNanos()));
+        return Math.min(timers.nextDeadlineNanos(), Math.min(reconciliation.nextDeadlineNanos(), largeValues.nextDeadlineNanos()));
     }
 
     private void tick() {
@@ -248,26 +250,26 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
                     if (nowNanos < exchangeUntilNanos) timers.set(Timer.EXCHANGE, nowNanos + settings.intervalNanos());
                 }
                 case HEARTBEAT -> {
-                    store.logs.rest(nowNanos);
-                    compareIfStuck();
+                    store.logs.archiveRetired(nowNanos);
+                    reconcileIfStuck();
                     if (!timers.isSet(Timer.EXCHANGE) && digest() != 0) exchange();
                     timers.set(Timer.HEARTBEAT, nowNanos + settings.heartbeatNanos());
                 }
                 case SERVE -> {
-                    deltas.serveOwed();
-                    if (deltas.isOwing()) timers.set(Timer.SERVE, budget.whenNanos(deltas.quantum()) + 1);
+                    deltas.servePending();
+                    if (deltas.hasPending()) timers.set(Timer.SERVE, budget.availableAtNanos(deltas.minSendBytes()) + 1);
                 }
                 case ADMIT -> writes.admit();
-                case GOSSIP -> watches.gossip();
-                case COLLECT -> watches.collectGarbage();
-                case SEARCH -> values.search();
-                case RETIRE -> removals.retire();
-                case BURY -> {}
+                case GOSSIP -> stability.gossip();
+                case COLLECT -> stability.collectGarbage();
+                case SEARCH -> largeValues.search();
+                case EXPIRE_LWW_TOMBSTONES -> lwwTombstones.expire();
+                case EXPIRE -> {}
             }
         }
-        repairs.tick();
-        values.serve();
-        earlierLives.tick();
+        reconciliation.tick();
+        largeValues.serve();
+        restartGrace.tick();
     }
 
     private void exchange() {
@@ -276,31 +278,31 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     }
 
     /**
-     * There is news. Exchanges continue for about as many periods as the news needs to reach everybody, with a few to
-     * spare. News that went {@code toAll} only needs repair, and probes reveal what a few exchanges miss.
+     * Keeps gossiping for about as many rounds as an update needs to reach all members, plus a margin. After a {@code
+     * broadcast} a few repair rounds are enough; the digests in probes catch the rest.
      */
-    private void continueExchanges(boolean toAll) {
-        int rounds = toAll
+    private void continueExchanges(boolean broadcast) {
+        int rounds = broadcast
                 ? REPAIR_ROUNDS
-                : 36 - Integer.numberOfLeadingZeros(members.others().size() + 1);
+                : 36 - Integer.numberOfLeadingZeros(members.livePeers().size() + 1);
         exchangeUntilNanos = Math.max(exchangeUntilNanos, nowNanos + rounds * settings.intervalNanos());
         if (!timers.isSet(Timer.EXCHANGE))
             timers.set(Timer.EXCHANGE, nowNanos + 1 + random.nextLong(settings.intervalNanos()) / 2);
     }
 
-    // Starts a comparison if the rest of an incomplete delta does not arrive, for example because its sender is gone.
-    // If no member has the rest, it is lost.
-    private void compareIfStuck() {
+    // Starts a full reconciliation if the rest of a truncated delta does not arrive, for example because its sender
+    // died. If no member has the rest, it is lost.
+    private void reconcileIfStuck() {
         for (OriginLog log : store.logs.all()) {
             if (!deltas.isStuck(log)) continue;
-            if (log.ended && removals.areAllHereSince(log.changedNanos)) {
-                log.completed(Math.max(log.last(), log.need));
+            if (log.ended && lwwTombstones.isGraceOver(log.changedNanos)) {
+                log.markComplete(Math.max(log.last(), log.need));
                 store.logs.changed(log);
-                advanced();
+                onRemoteUpdate();
                 continue;
             }
             Address peer = randomPeer();
-            if (peer != null) repairs.unsure(peer);
+            if (peer != null) reconciliation.startIfIdle(peer);
             return;
         }
     }
@@ -309,126 +311,126 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
     }
 
-    /** Something waits for the budget. */
-    void serveSoon() {
-        setIfUnset(Timer.SERVE, Math.max(nowNanos + 1, budget.whenNanos(1)));
+    /** Schedules a send for when the budget has refilled. */
+    void scheduleServe() {
+        setIfUnset(Timer.SERVE, Math.max(nowNanos + 1, budget.availableAtNanos(1)));
     }
 
     // ---- members ----
 
-    // A node without any state needs no members to handle what others without state send. So N idle nodes need not keep
-    // N lists of N members.
-    private void look(Input<StateMessage, StateCommand> input, ProtocolContext moment) {
+    // Refreshes the member list. A node without state skips this for peers that have none either, so that N idle nodes
+    // do not keep N lists of N members.
+    private void refreshMembers(Input<StateMessage, StateCommand> input, ProtocolContext context) {
         if (!started) {
             started = true;
             timers.set(Timer.HEARTBEAT, nowNanos + random.nextLong(settings.heartbeatNanos()) + 1);
-            members(MemberSnapshot.EMPTY, moment.self());
+            updateMembers(MemberSnapshot.EMPTY, context.self());
         }
-        boolean exactly = switch (input) {
-            // With an old list, the wait could end with too few.
+        boolean needsFreshView = switch (input) {
+            // With a stale list, the wait could complete with too few replicas.
             case Input.CommandReceived(long id, StateCommand command) ->
                 command instanceof StateCommand.AwaitReplication;
             case Input.MembershipChanged(MembershipEvent change) -> change instanceof MembershipEvent.SelfChanged;
             default -> false;
         };
-        boolean isAboutNobody = switch (input) {
+        boolean needsNoMembers = switch (input) {
             case Input.Received(Address from, StateMessage message) ->
                 message instanceof Summary summary && Arrays.equals(summary.hashes(), new int[1]);
             case Input.CommandReceived<StateMessage, StateCommand> command -> false;
-            default -> !exactly;
+            default -> !needsFreshView;
         };
-        if (digest() == 0 && isAboutNobody) return;
-        MemberSnapshot now = exactly ? moment.freshSnapshot() : moment.snapshot();
-        if (!members.isCurrent(now)) members(now, moment.self());
+        if (digest() == 0 && needsNoMembers) return;
+        MemberSnapshot snapshot = needsFreshView ? context.freshSnapshot() : context.snapshot();
+        if (!members.isCurrent(snapshot)) updateMembers(snapshot, context.self());
     }
 
-    private void members(MemberSnapshot now, Member self) {
-        if (self.generation() > facts.runId()) live(self.generation());
-        members.update(now, self);
-        scuttlebutt.membersChanged();
+    private void updateMembers(MemberSnapshot snapshot, Member self) {
+        if (self.generation() > nodeState.runId()) onNewGeneration(self.generation());
+        members.update(snapshot, self);
+        scuttlebutt.onMembersChanged();
         for (Origin origin : List.copyOf(store.origins())) {
-            if (members.include(origin)) continue;
-            changes.publishAll(origin);
-            earlierLives.ended(origin);
+            if (members.accepts(origin)) continue;
+            changes.flush(origin);
+            restartGrace.start(origin);
         }
-        store.garbage.judge(members);
-        removals.membersChanged();
-        watches.members(members.all());
-        watches.forget(VersionVector.EMPTY);
+        store.collector.onMembersChanged(members);
+        lwwTombstones.onMembersChanged();
+        stability.onMembersChanged(members.all());
+        stability.collectUpTo(VersionVector.EMPTY);
     }
 
     /**
-     * This node has a new generation, since an earlier process had a higher one. It writes its values again under the
-     * new origins.
+     * Switches to a new generation, because an earlier process had a higher one, and rewrites this node's values under
+     * the new origins.
      */
-    private void live(long generation) {
-        Origin before = facts;
+    private void onNewGeneration(long generation) {
+        Origin before = nodeState;
         List<Map.Entry<StateKey, Value>> own = new ArrayList<>();
         Namespaces.nodeStateOf(store, before.node()).forEach((key, entry) -> {
             if (entry.hasValue()) own.add(Map.entry(key, entry.latest().value()));
         });
-        store.keepVisible(before);
-        facts = new Origin(before.node(), generation, false);
+        store.detach(before);
+        nodeState = new Origin(before.node(), generation, false);
         Origin written = shared;
         shared = new Origin(before.node(), generation, true);
         store.renumber(written, shared);
-        for (Saved each : store.numberAnew(facts, own))
-            store.replace(each.key(), store.known(each.key()), each.known());
-        watches.renamed(before);
-        if (!own.isEmpty()) wrote(facts);
-        if (store.visibleVersion(shared) > 0) wrote(shared);
+        for (Saved saved : store.renumberNodeState(nodeState, own))
+            store.replace(saved.key(), store.known(saved.key()), saved.known());
+        stability.onNewOrigins(before);
+        if (!own.isEmpty()) onLocalWrite(nodeState);
+        if (store.visibleVersion(shared) > 0) onLocalWrite(shared);
     }
 
     /**
-     * Whether a peer counts updates that this node never made. Then this node renumbers its updates above those;
-     * otherwise all nodes would ignore its next ones. Repeated claims are answered less and less often.
+     * Returns whether a peer claims versions that this node never wrote. If so, renumbers this node's values above
+     * them, or all nodes would ignore its next writes. Repeated claims are handled with backoff.
      */
-    boolean refutes(long origin, long version) {
-        Origin own = origin == facts.hash() ? facts : shared;
+    boolean refuteIfForged(long origin, long version) {
+        Origin own = origin == nodeState.hash() ? nodeState : shared;
         if (origin != own.hash()) return false;
         OriginLog log = store.logs.get(own);
         if (version <= (log == null ? 0 : log.clock)) return false;
-        if (nowNanos - outrunNanos < restNanos) return true;
-        boolean again = nowNanos - outrunNanos < 8 * Math.max(restNanos, settings.intervalNanos());
-        restNanos = again ? Math.min(MAX_REST_NANOS, 2 * restNanos + settings.intervalNanos()) : 0;
-        outrunNanos = nowNanos;
-        if (version > MAX_OUTRUN) {
-            effects.add(new Effect.NewGeneration<>()); // too few numbers are left above
+        if (nowNanos - refutedNanos < refuteBackoffNanos) return true;
+        boolean repeated = nowNanos - refutedNanos < 8 * Math.max(refuteBackoffNanos, settings.intervalNanos());
+        refuteBackoffNanos = repeated ? Math.min(MAX_REFUTE_BACKOFF_NANOS, 2 * refuteBackoffNanos + settings.intervalNanos()) : 0;
+        refutedNanos = nowNanos;
+        if (version > MAX_REFUTED_VERSION) {
+            effects.add(new Effect.NewGeneration<>()); // too few versions are left above it
         } else {
             store.renumber(own, version);
-            wrote(own);
+            onLocalWrite(own);
         }
         return true;
     }
 
     @Nullable
     Address randomPeer() {
-        List<Address> others = members.others();
+        List<Address> others = members.livePeers();
         return others.isEmpty() ? null : others.get(random.nextInt(others.size()));
     }
 
     // ---- effects ----
 
-    /** Sends a message, by stream if it is too large for a datagram. */
+    /** Sends a message, over TCP if it is too large for a datagram. */
     void send(Address to, StateMessage message) {
         send(to, message, false);
     }
 
-    /** @param stream whether the message must not be lost or overtaken */
+    /** Sends a message; {@code stream} forces TCP, for messages that must not be lost or reordered. */
     void send(Address to, StateMessage message, boolean stream) {
         Encoded encoded = Encoded.of(message);
-        spent(encoded.sizeBytes());
+        charge(encoded.sizeBytes());
         effects.add(new Effect.Send<>(to, encoded, stream || encoded.sizeBytes() > datagramBytes));
     }
 
-    void spent(int bytes) {
+    void charge(int bytes) {
         budget.spend(bytes);
         sentBytes += bytes;
     }
 
     /** Sends a small message to all members. */
-    void sendToAll(Encoded message) {
-        spent(message.sizeBytes());
+    void broadcast(Encoded message) {
+        charge(message.sizeBytes());
         effects.add(new Effect.Broadcast<>(message));
     }
 
@@ -436,30 +438,30 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         effects.add(new Effect.Publish<>(event));
     }
 
-    void answer(long id, Object result) {
+    void complete(long id, Object result) {
         effects.add(new Effect.Complete<>(id, result));
     }
 
-    /** This node made an update. */
-    void wrote(Origin origin) {
+    /** Records a local write. */
+    void onLocalWrite(Origin origin) {
         OriginLog log = store.logs.get(origin);
         if (log != null) log.changedNanos = nowNanos;
         hasWritten = true;
-        watches.wrote(origin);
+        stability.onLocalWrite(origin);
     }
 
-    /** This node has learned something. */
-    void advanced() {
-        advanced(false);
+    /** Records that remote updates were applied. */
+    void onRemoteUpdate() {
+        onRemoteUpdate(false);
     }
 
-    /** @param toAll whether all members got the same message */
-    void advanced(boolean toAll) {
-        continueExchanges(toAll);
-        watches.advanced();
+    /** Records that remote updates were applied; {@code broadcast} if all members got the same message. */
+    void onRemoteUpdate(boolean broadcast) {
+        continueExchanges(broadcast);
+        stability.onAdvanced();
     }
 
-    // ---- reading, between two inputs ----
+    // ---- accessors, valid between inputs ----
 
     /** This node's state. */
     public StateStore store() {
@@ -468,16 +470,16 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     @Override
     public List<SequenceRange> syncRanges() {
-        List<SequenceRange> marks = new ArrayList<>();
+        List<SequenceRange> ranges = new ArrayList<>();
         for (OriginLog log : store.logs.all())
-            if (log.seen() > 0) marks.add(new SequenceRange(log.origin.hash(), 0, log.seen()));
-        return marks;
+            if (log.visibleVersion() > 0) ranges.add(new SequenceRange(log.origin.hash(), 0, log.visibleVersion()));
+        return ranges;
     }
 
     @Override
-    public boolean contains(SequenceRange mark) {
-        OriginLog log = store.logs.get(mark.source());
-        return log != null && log.seen() >= mark.last();
+    public boolean contains(SequenceRange range) {
+        OriginLog log = store.logs.get(range.source());
+        return log != null && log.visibleVersion() >= range.last();
     }
 
     @Override
@@ -485,20 +487,20 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         return digest();
     }
 
-    /** Equal on nodes that have the same updates; 0 for none. */
+    /** Returns a digest that is equal on nodes with the same updates; 0 for none. */
     int digest() {
         return Scuttlebutt.fold(store.logs.hash());
     }
 
-    /** Equal on nodes that show the same values; 0 while nodes with the same updates may show others. */
-    int content() {
+    /** Returns a hash of the visible values; 0 while nodes with the same updates may still show different ones. */
+    int contentDigest() {
         boolean isSettled = !timers.isSet(Timer.EXCHANGE) && store.isSettled();
         return isSettled ? Scuttlebutt.fold(store.contentHash()) | 1 : 0;
     }
 
-    /** The origin of this node's facts. */
+    /** Returns the origin of this node's node state. */
     public Origin nodeStateOrigin() {
-        return facts;
+        return nodeState;
     }
 
     /** The origin of this node's writes to shared entries. */
@@ -508,7 +510,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     /** How many members are known to have this node's writes. */
     public Convergence convergence() {
-        return watches.convergence();
+        return stability.convergence();
     }
 
     /** Bytes of all messages sent so far. */

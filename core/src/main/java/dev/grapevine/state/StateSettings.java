@@ -1,14 +1,14 @@
 package dev.grapevine.state;
 
 /**
- * Times and budgets of replicated state.
+ * Intervals and limits of state replication.
  *
- * @param intervalNanos between exchanges while there is news, {@code > 0}
- * @param heartbeatNanos between exchanges while there is no news, {@code >= periodNanos}
- * @param bytesPerSecond most bytes sent on average, {@code >= 1024}
- * @param maxEntries most keys with a value; further writes are refused
- * @param maxBytes most bytes of all values together; further writes are refused
- * @param updatesPerSecond highest rate of writes, {@code > 0}; flow control may lower it
+ * @param intervalNanos between exchanges while updates are spreading, {@code > 0}
+ * @param heartbeatNanos between exchanges when idle, {@code >= intervalNanos}
+ * @param bytesPerSecond average bandwidth limit, {@code >= 1024}
+ * @param maxEntries maximum number of keys with a value; further writes are rejected
+ * @param maxBytes maximum total size of all values; further writes are rejected
+ * @param updatesPerSecond maximum write rate, {@code > 0}; flow control may lower it
  */
 public record StateSettings(
         long intervalNanos,
@@ -18,21 +18,21 @@ public record StateSettings(
         long maxBytes,
         double updatesPerSecond) {
     public StateSettings {
-        if (intervalNanos <= 0
-                || heartbeatNanos < intervalNanos
-                || bytesPerSecond < 1024
-                || maxEntries < 1
-                || maxBytes < 1
-                || !(updatesPerSecond > 0))
-            throw new IllegalArgumentException("a setting of replicated state is too small");
-    }
+        check(intervalNanos > 0, "intervalNanos must be positive: " + intervalNanos);
+check(heartbeatNanos >= intervalNanos, "heartbeatNanos must be at least intervalNanos: " + heartbeatNanos);
+check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
+check(maxEntries > 0, "maxEntries must be positive: " + maxEntries);
+check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
+check(updatesPerSecond > 0, "updatesPerSecond must be positive: " + updatesPerSecond);
+}
+private static void check(boolean valid, String message) { if (!valid) throw new IllegalArgumentException(message); }
 
-    /** Settings with a million keys of 256 MiB and 10,000 updates a second. */
+    /** Creates settings for up to a million keys, 256 MiB and 10,000 updates per second. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {
         this(intervalNanos, heartbeatNanos, bytesPerSecond, 1_000_000, 256L << 20, 10_000);
     }
 
-    /** Between attempts to forget removals that everybody has seen. */
+    /** Returns the interval of tombstone collection. */
     long collectNanos() {
         return Math.max(2_000_000_000L, 10 * intervalNanos);
     }

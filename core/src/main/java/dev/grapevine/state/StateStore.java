@@ -15,88 +15,88 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state of one node: entries by key, and the order of each origin's updates. The store merges pieces of
- * other stores and forgets removals. {@link StateReplica} decides what to send, to which peer and when.
+ * One node's replicated state: entries by key, and a log of each origin's updates. The store merges deltas from other
+ * stores and collects tombstones. {@link StateReplica} decides what to send, to whom and when.
  *
- * <p>The state of a key is always the join of everything received. {@link Shown} has what readers see of it.
- * {@link Garbage} decides what to forget, and {@link Snapshot} fills a new store.
+ * <p>A key's entry is always the join of everything received. {@link VisibleEntries} holds what readers see, {@link
+ * TombstoneCollector} decides what to collect, and {@link Snapshot} fills a new store.
  *
- * <p>One invariant keeps removed values from coming back. If a store has <em>completed</em> an origin up to a version,
- * it knows every update up to that version or a later one that replaced it, with everything those replaced. A store
- * forgets a removal only after it has completed all that the removal replaced. So a completed update that is not here
- * was replaced, and the store ignores old copies of it ({@link Entry#merge}). A store completes more in two ways only:
- * it reads another store's slots in order, if it has completed what that store has forgotten ({@link Segment}, {@link
- * OriginLog}), or it compares all entries and then has what the other store has ({@link #reset}).
+ * <p>One invariant prevents resurrection of deleted values. If a store has <em>completed</em> an origin up to a
+ * version, it knows every update up to that version, or a later one that overwrote it, together with everything those
+ * overwrote. A tombstone is collected only after everything that it deleted is complete. So a completed update that is
+ * absent was overwritten, and stale copies of it are ignored ({@link Entry#merge}). A store completes more in only two
+ * ways: by reading another store's slots in order, provided it has completed what that store has collected ({@link
+ * Segment}, {@link OriginLog}), or by a full reconciliation ({@link #reset}).
  *
- * <p>Entries with the same past have the same values. An old copy that also brings news, from an unreachable node that
- * wrote to the key, would break that: the store ignores its old value, but the removal that explains this was
- * forgotten. So the store makes the removal again ({@link #renew}).
+ * <p>Entries with equal version vectors have equal values. A stale copy that also carries a new write, from a node that
+ * was unreachable, would break that: the store ignores its old value, but the tombstone that explains why was
+ * collected. So the store repeats the delete ({@link #repeatDeletes}).
  */
 public final class StateStore {
 
-    final Shown shown = new Shown();
-    final OriginLogs logs = new OriginLogs();
-    final Contents contents = new Contents();
-    final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // known, but bytes of large values are missing
-    final Garbage garbage;
-    Watcher watcher = (key, before, after) -> {};
-    private final TreeSet<StateKey> unnamed = new TreeSet<>(); // their past lacks a replacing write
+    final VisibleEntries visible = new VisibleEntries();
+    final OriginLogRegistry logs = new OriginLogRegistry();
+    final LargeValueStore largeValues = new LargeValueStore();
+    final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // known, but waiting for the bytes of large values
+    final TombstoneCollector collector;
+    Listener listener = (key, before, after) -> {};
+    private final TreeSet<StateKey> unexplained = new TreeSet<>(); // their version vector lacks the write that replaced a value
 
-    /** Called for each change of a key's known state, and again when that becomes visible. */
+    /** Notified of each change to a key's known entry, and again when that becomes visible. */
     @FunctionalInterface
-    interface Watcher {
-        /** {@link Entry#ABSENT} stands for none. */
-        void replaced(StateKey key, Entry before, Entry after);
+    interface Listener {
+        /** Handles a change; {@link Entry#ABSENT} stands for no entry. */
+        void onReplaced(StateKey key, Entry before, Entry after);
     }
 
     StateStore() {
-        this(Garbage.SPARE);
+        this(TombstoneCollector.SPARE_ORIGINS);
     }
 
     StateStore(int spareOrigins) {
-        garbage = new Garbage(this, spareOrigins);
+        collector = new TombstoneCollector(this, spareOrigins);
     }
 
     // ---- visible state ----
 
     /** The visible entry of a key, including a tombstone; null if there is none. */
     public @Nullable Entry get(StateKey key) {
-        return shown.entries.get(key);
+        return visible.entries.get(key);
     }
 
     /** All visible entries by key, including tombstones; a view. */
     public NavigableMap<StateKey, Entry> entries() {
-        return Collections.unmodifiableNavigableMap(shown.entries);
+        return Collections.unmodifiableNavigableMap(visible.entries);
     }
 
     /** Number of keys with a value. */
     public int size() {
-        return shown.size();
+        return visible.size();
     }
 
-    /** Number of remembered removals. */
+    /** Returns the number of tombstones. */
     public int tombstones() {
-        return garbage.tombstones();
+        return collector.tombstones();
     }
 
-    /** Equal on stores that show the same values. */
+    /** Returns a hash that is equal on stores with the same visible values. */
     public long contentHash() {
-        return shown.contentHash();
+        return visible.contentHash();
     }
 
     /** Whether all known values are visible, and no others. */
     boolean isSettled() {
-        return pending.isEmpty() && !shown.hasInherited();
+        return pending.isEmpty() && !visible.hasInherited();
     }
 
-    /** Up to this version, every update of {@code origin} is visible or was replaced. */
+    /** Returns the version up to which every update of {@code origin} is visible or was overwritten. */
     public long visibleVersion(Origin origin) {
         OriginLog log = logs.get(origin);
-        return log == null ? 0 : log.seen();
+        return log == null ? 0 : log.visibleVersion();
     }
 
-    boolean hasSeen(VersionVector past) {
-        return past.isIn((origin, version) -> visibleVersion(origin) >= version);
+    boolean hasSeen(VersionVector vector) {
+        return vector.isCoveredBy((origin, version) -> visibleVersion(origin) >= version);
     }
 
     /** The known origins, in the order in which they became known. */
@@ -109,83 +109,83 @@ public final class StateStore {
     /** The known state of a key, visible or not; {@link Entry#ABSENT} for nothing. */
     Entry known(StateKey key) {
         Entry waiting = pending.isEmpty() ? null : pending.get(key);
-        return waiting == null ? shown.get(key) : waiting;
+        return waiting == null ? visible.get(key) : waiting;
     }
 
-    private boolean completed(Origin origin, long version) {
+    private boolean isCompleted(Origin origin, long version) {
         OriginLog log = logs.get(origin);
         return log != null && log.complete >= version;
     }
 
-    // ---- writing, always as an origin of this node ----
+    // ---- local writes ----
 
     /** Writes a value. Returns the version. */
-    long put(Origin own, StateKey key, @Nullable VersionVector seen, Value value, long stamp) {
-        VersionVector past = seen == null ? shown.get(key).context() : seen;
-        Sibling sibling = new Sibling(own, next(own), stamp, value);
-        return write(own, key, entry -> entry.written(past, sibling));
+    long put(Origin own, StateKey key, @Nullable VersionVector seen, Value value, long timestamp) {
+        VersionVector vector = seen == null ? visible.get(key).context() : seen;
+        Sibling sibling = new Sibling(own, next(own), timestamp, value);
+        return write(own, key, entry -> entry.afterWrite(vector, sibling));
     }
 
     /**
-     * Gives facts of an earlier process of this node new versions. The caller must add the result to this store. Other
-     * nodes show the old facts until they have all of these.
+     * Assigns new versions to the node state of an earlier process. The caller must add the result to this store. Other
+     * nodes show the old state until they have all of the new.
      */
-    List<Saved> numberAnew(Origin own, List<Map.Entry<StateKey, Value>> facts) {
-        if (facts.isEmpty()) return List.of();
+    List<Saved> renumberNodeState(Origin own, List<Map.Entry<StateKey, Value>> nodeState) {
+        if (nodeState.isEmpty()) return List.of();
         OriginLog log = logs.of(own);
         long before = log.clock;
-        log.completed(before + facts.size());
+        log.markComplete(before + nodeState.size());
         log.need = log.clock;
-        facts.sort((one, other) -> one.getKey().compareTo(other.getKey())); // mostly they are in order
-        List<Saved> numbered = new ArrayList<>(facts.size());
-        facts.forEach(fact -> {
-            Entry only = Entry.of(new Sibling(own, before + numbered.size() + 1, 0, fact.getValue()));
-            numbered.add(new Saved(fact.getKey(), only, only));
+        nodeState.sort((first, second) -> first.getKey().compareTo(second.getKey())); // usually already sorted
+        List<Saved> numbered = new ArrayList<>(nodeState.size());
+        nodeState.forEach(item -> {
+            Entry entry = Entry.side(new Sibling(own, before + numbered.size() + 1, 0, item.getValue()));
+            numbered.add(new Saved(item.getKey(), entry, entry));
         });
         return numbered;
     }
 
-    /** Removes a value. Returns the version, 0 if there was nothing to remove. */
+    /** Deletes a value. Returns the version, or 0 if there was nothing to delete. */
     long remove(Origin own, StateKey key, @Nullable VersionVector seen) {
-        Entry visible = shown.get(key);
-        if (visible.isTombstone()) return 0;
-        VersionVector past = seen == null ? visible.context() : seen;
+        Entry current = visible.get(key);
+        if (current.isTombstone()) return 0;
+        VersionVector vector = seen == null ? current.context() : seen;
         long version = next(own);
-        return write(own, key, entry -> entry.removed(past, own, version));
+        return write(own, key, entry -> entry.afterDelete(vector, own, version));
     }
 
     /**
-     * Removes the values of a key whose bytes no node has. The values that they had replaced do not return.
+     * Deletes a key's values whose bytes are lost on all nodes. The values that they overwrote do not come back.
      *
-     * @return the version of the removal
+     * @return the version of the delete
      */
-    long giveUp(Origin own, StateKey key) {
+    long deleteLost(Origin own, StateKey key) {
         Entry known = known(key);
-        List<Sibling> here = new ArrayList<>(known.siblings());
-        here.removeIf(each -> !each.value().isPresent());
-        Entry after = new Entry(known.context().with(own, next(own)), List.copyOf(here));
+        List<Sibling> available = new ArrayList<>(known.siblings());
+        available.removeIf(sibling -> !sibling.value().isPresent());
+        Entry after = new Entry(known.context().with(own, next(own)), List.copyOf(available));
         return write(own, key, entry -> after);
     }
 
     /**
-     * Adds a new update to each entry whose past lacks the write that replaced a value.
+     * Adds a new version to each entry whose vector lacks the write that replaced a value.
      *
      * @return whether there were any
      */
-    boolean renew(Origin own) {
-        if (unnamed.isEmpty()) return false;
+    boolean repeatDeletes(Origin own) {
+        if (unexplained.isEmpty()) return false;
         boolean any = false;
-        for (StateKey key : unnamed) {
+        for (StateKey key : unexplained) {
             if (known(key).equals(Entry.ABSENT)) continue;
             long version = next(own);
             write(own, key, entry -> entry.with(own, version));
             any = true;
         }
-        unnamed.clear();
+        unexplained.clear();
         return any;
     }
 
-    /** Other nodes count updates of {@code own} that this node never made. Gives its values new versions above those. */
+    /** Renumbers the values of {@code own} above {@code version}, which peers falsely believe this node has written. */
     void renumber(Origin own, long version) {
         OriginLog log = logs.of(own);
         log.read(version, 0);
@@ -193,7 +193,7 @@ public final class StateStore {
         renumber(own, own);
     }
 
-    /** Gives the values of {@code before}, which is an origin of this node too, new versions of {@code own}. */
+    /** Renumbers the values of {@code before}, another origin of this node, as new versions of {@code own}. */
     void renumber(Origin before, Origin own) {
         OriginLog log = logs.get(before);
         if (log == null) return;
@@ -209,13 +209,13 @@ public final class StateStore {
 
     private long write(Origin own, StateKey key, UnaryOperator<Entry> change) {
         Entry before = known(key);
-        Entry visible = shown.get(key);
+        Entry current = visible.get(key);
         Entry after = change.apply(before);
         replace(key, before, after);
         OriginLog log = logs.of(own);
-        if (pending.containsKey(key)) { // a node sees its own writes at once
+        if (pending.containsKey(key)) { // read-your-writes
             log.release(key);
-            shown.put(key, change.apply(visible));
+            visible.put(key, change.apply(current));
         }
         long version = after.context().get(own);
         log.read(version, 0);
@@ -232,7 +232,7 @@ public final class StateStore {
      */
     void apply(Segment segment, Set<StateKey> earlier) {
         OriginLog log = logs.of(segment.origin());
-        if (segment.forgotten() > log.complete) return;
+        if (segment.collected() > log.complete) return;
         long to = segment.to();
         long need = segment.need();
         for (Segment.Item item : segment.items()) {
@@ -241,8 +241,8 @@ public final class StateStore {
                 earlier.add(item.key());
                 merge(item.key(), entry); // even if it was read before: later segments may refer to it
             } else if (item.version() > log.clock && !earlier.contains(item.key())) {
-                // The segment with this entry was ignored. The entry may have replaced anything that is missing up to
-                // here.
+                // The segment that carried this entry was ignored. The entry may have overwritten anything that is
+                // missing up to here.
                 to = Math.min(to, item.version() - 1);
                 need = Math.max(
                         need, Math.max(segment.to(), segment.items().getLast().version()));
@@ -253,129 +253,126 @@ public final class StateStore {
     }
 
     /** Merges another store's state of a key. */
-    void merge(StateKey key, Entry theirs) {
-        if (theirs.context().isIn(this::completed)) return; // an old copy: everything in it is known or was replaced
+    void merge(StateKey key, Entry remote) {
+        if (remote.context().isCoveredBy(this::isCompleted)) return; // a stale copy: everything in it is known or was overwritten
         Entry before = known(key);
-        Entry after = before.merge(theirs, this::completed);
-        if (!after.equals(before)) replace(key, before, theirs, after);
+        Entry after = before.merge(remote, this::isCompleted);
+        if (!after.equals(before)) replace(key, before, remote, after);
     }
 
-    private void replace(StateKey key, Entry before, Entry theirs, Entry after) {
-        if (key.isShared() && after.hidesWhatReplaced(before, theirs)) unnamed.add(key); // facts have one writer
+    private void replace(StateKey key, Entry before, Entry remote, Entry after) {
+        if (key.isShared() && after.hasUnexplainedLoss(before, remote)) unexplained.add(key); // node state has a single writer
         replace(key, before, after);
     }
 
-    /** Changes the known state of a key, and shows it if the bytes of its values are here. */
+    /** Replaces a key's known entry, and makes it visible if all its bytes are available. */
     void replace(StateKey key, Entry before, Entry known) {
         for (Sibling each : known.siblings()) {
             ContentId id = each.value().id();
-            if (id != null && each.value().isPresent()) arrived(id, each.value());
+            if (id != null && each.value().isPresent()) onValueArrived(id, each.value());
         }
-        Entry after = contents.filled(known);
-        contents.replaced(key, before, after);
-        boolean isWhole = after.isWhole();
-        shown.isPresent(key);
-        VersionVector now = after.context();
-        for (int i = 0; i < now.size(); i++) {
-            long old = before.context().get(now.origin(i));
-            if (old == now.version(i)) continue;
-            OriginLog log = logs.of(now.origin(i));
-            if (!isWhole) log.hold(key);
-            log.move(key, old, now.version(i));
+        Entry after = largeValues.filled(known);
+        largeValues.onReplaced(key, before, after);
+        boolean isComplete = after.isComplete();
+        visible.markCurrent(key);
+        VersionVector vector = after.context();
+        for (int i = 0; i < vector.size(); i++) {
+            long old = before.context().get(vector.origin(i));
+            if (old == vector.version(i)) continue;
+            OriginLog log = logs.of(vector.origin(i));
+            if (!isComplete) log.hold(key);
+            log.move(key, old, vector.version(i));
             logs.changed(log);
         }
-        garbage.changed(key, after);
-        if (isWhole && !pending.containsKey(key)) shown.put(key, after);
+        collector.onChanged(key, after);
+        if (isComplete && !pending.containsKey(key)) visible.put(key, after);
         else pending.put(key, after);
-        watcher.replaced(key, before, after);
-        if (isWhole) settle(key, after);
+        listener.onReplaced(key, before, after);
+        if (isComplete) revealIfComplete(key, after);
     }
 
-    /** The bytes of a large value are here. */
-    void arrived(ContentId id, Value value) {
-        if (!contents.arrived(id, value)) return;
-        for (Map.Entry<StateKey, Entry> each : List.copyOf(pending.entrySet())) {
-            Entry filled = contents.filled(each.getValue());
-            pending.put(each.getKey(), filled);
-            settle(each.getKey(), filled);
+    /** Stores the bytes of a large value and makes the entries that waited for it visible. */
+    void onValueArrived(ContentId id, Value value) {
+        if (!largeValues.onArrived(id, value)) return;
+        for (Map.Entry<StateKey, Entry> waiting : List.copyOf(pending.entrySet())) {
+            Entry filled = largeValues.filled(waiting.getValue());
+            pending.put(waiting.getKey(), filled);
+            revealIfComplete(waiting.getKey(), filled);
         }
     }
 
     // Makes a key visible if all its bytes are here.
-    private void settle(StateKey key, Entry known) {
-        if (!known.isWhole() || pending.remove(key) == null) return;
+    private void revealIfComplete(StateKey key, Entry known) {
+        if (!known.isComplete() || pending.remove(key) == null) return;
         logs.release(key);
-        shown.put(key, known);
-        watcher.replaced(key, known, known);
+        visible.put(key, known);
+        listener.onReplaced(key, known, known);
     }
 
-    // ---- forgetting ----
+    // ---- garbage collection ----
 
-    /** Forgets the part of a key's past that {@code after} lacks; everything for {@link Entry#ABSENT}. */
-    void forget(StateKey key, Entry before, Entry after) {
-        VersionVector past = before.context();
-        for (int i = 0; i < past.size(); i++) {
-            OriginLog log = logs.get(past.origin(i));
+    /** Prunes a key's version vector to that of {@code after}, or drops the entry for {@link Entry#ABSENT}. */
+    void collect(StateKey key, Entry before, Entry after) {
+        VersionVector vector = before.context();
+        for (int i = 0; i < vector.size(); i++) {
+            OriginLog log = logs.get(vector.origin(i));
             if (log == null) continue;
-            log.move(key, past.version(i), after.context().get(log.origin));
-            log.collected = Math.max(log.collected, past.version(i));
+            log.move(key, vector.version(i), after.context().get(log.origin));
+            log.collected = Math.max(log.collected, vector.version(i));
             logs.changed(log);
         }
-        forgetKnown(key, before, after);
-        shown.put(key, after);
+        collectKnown(key, before, after);
+        visible.put(key, after);
     }
 
-    private void forgetKnown(StateKey key, Entry before, Entry after) {
-        contents.replaced(key, before, after);
-        garbage.changed(key, after);
+    private void collectKnown(StateKey key, Entry before, Entry after) {
+        largeValues.onReplaced(key, before, after);
+        collector.onChanged(key, after);
         if (pending.remove(key) != null) logs.release(key);
-        watcher.replaced(key, before, after);
+        listener.onReplaced(key, before, after);
     }
 
     /**
-     * The process that wrote these facts has ended. The store no longer counts them as known or sends them to others.
-     * Each stays visible until the node's next process writes it again, or until {@link Shown#hide}.
+     * Stops replicating the node state of an ended process. Each key stays visible until the node's next process
+     * rewrites it, or until {@link VisibleEntries#expire}.
      */
-    void keepVisible(Origin facts) {
-        OriginLog log = logs.remove(facts);
+    void detach(Origin origin) {
+        OriginLog log = logs.remove(origin);
         if (log == null) return;
         for (StateKey key : new TreeSet<>(log.keys())) {
-            forgetKnown(key, known(key), Entry.ABSENT);
-            shown.inherit(key);
+            collectKnown(key, known(key), Entry.ABSENT);
+            visible.inherit(key);
         }
     }
 
-    // ---- comparing all entries ----
+    // ---- full reconciliation ----
 
     /**
-     * Merges one entry of a store that had completed {@code cut}. A value here that {@code cut} covers and that store
-     * lacks was replaced there. A value outside {@code cut} is news to that store and stays.
+     * Merges one entry of a store that had completed {@code cut}. A local value that {@code cut} covers and that store
+     * lacks was overwritten there. A value outside {@code cut} is unknown to that store and stays.
      */
-    void reset(StateKey key, Entry theirs, VersionVector cut) {
+    void reset(StateKey key, Entry remote, VersionVector cut) {
         Entry before = known(key);
-        Entry after = before.without(theirs, cut).merge(theirs, this::completed);
-        if (theirs.equals(Entry.ABSENT)
+        Entry after = before.without(remote, cut).merge(remote, this::isCompleted);
+        if (remote.equals(Entry.ABSENT)
                 && after.isTombstone()
-                && after.context().isIn(cut::covers)) {
-            if (!before.equals(Entry.ABSENT)) forget(key, before, Entry.ABSENT);
+                && after.context().isCoveredBy(cut::covers)) {
+            if (!before.equals(Entry.ABSENT)) collect(key, before, Entry.ABSENT);
             return;
         }
-        // An old copy of a removal that was forgotten. Nobody needs it again.
-        boolean isForgotten = before.equals(Entry.ABSENT)
+        // A stale copy of a tombstone that was already collected.
+        boolean wasCollected = before.equals(Entry.ABSENT)
                 && after.isTombstone()
-                && after.context().isIn(this::completed);
-        if (!after.equals(before) && !isForgotten) replace(key, before, theirs, after);
+                && after.context().isCoveredBy(this::isCompleted);
+        if (!after.equals(before) && !wasCollected) replace(key, before, remote, after);
     }
 
-    /**
-     * All differing entries went through {@link #reset}. This store has now completed and forgotten what the other
-     * store had.
-     */
-    void resetDone(VersionVector completed, VersionVector collected) {
+    /** Adopts the other store's progress, after all differing entries went through {@link #reset}. */
+    void finishReset(VersionVector completed, VersionVector collected) {
         for (int i = 0; i < completed.size(); i++) {
             OriginLog log = logs.of(completed.origin(i));
-            for (StateKey key : pending.keySet()) log.hold(key); // they may show values that are gone by now
-            log.completed(completed.version(i));
+            for (StateKey key : pending.keySet()) log.hold(key); // they may show values that have since been deleted
+            log.markComplete(completed.version(i));
             log.collected = Math.max(log.collected, collected.get(completed.origin(i)));
             logs.changed(log);
         }

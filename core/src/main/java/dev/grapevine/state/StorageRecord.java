@@ -3,9 +3,9 @@ package dev.grapevine.state;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key and its value for the disk. Only the node can read them; the disk stores bytes and returns them.
+ * A key-value record to persist. Both are opaque to the storage.
  *
- * @param value null to remove the key
+ * @param value null to delete the key
  */
-@SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record StorageRecord(byte[] key, byte @Nullable [] value) {}

@@ -14,20 +14,17 @@ public final class Value implements Recordable {
     /** Largest value, bytes. */
     public static final int MAX_BYTES = 16 << 20;
 
-    /** Values above this size are sent apart from their update. */
+    /** Larger values are transferred separately from their update. */
     public static final int INLINE_BYTES = 1024;
 
     private static final byte[] NONE = {};
 
-    /**
-     * Stands for a removal in last-writer-wins maps, where a removal needs a time to win against older writes ({@link
-     * Removals}).
-     */
-    static final Value REMOVED = new Value(null, null);
+    /** A delete in an LWW map, where it needs a timestamp to win against older writes ({@link LwwTombstones}). */
+    static final Value DELETED = new Value(null, null);
 
     private final @Nullable ContentId id; // of a large value
     private final byte @Nullable [] bytes;
-    private @Nullable Content content; // with the hashes of its chunks; made when it is needed
+    private @Nullable Content content; // with chunk hashes; computed lazily
 
     private Value(@Nullable ContentId id, byte @Nullable [] bytes) {
         this.id = id;
@@ -35,7 +32,7 @@ public final class Value implements Recordable {
     }
 
     /**
-     * A value with these bytes, which the caller must not change any more.
+     * Wraps these bytes, which the caller must not modify afterwards.
      *
      * @throws IllegalArgumentException if there are more than {@link #MAX_BYTES}
      */
@@ -47,7 +44,7 @@ public final class Value implements Recordable {
     static void checkSize(byte[] bytes) {
         if (bytes.length > MAX_BYTES)
             throw new IllegalArgumentException(
-                    "the value has " + bytes.length + " bytes, the limit is " + MAX_BYTES + " (16 MiB)");
+                    "value is " + bytes.length + " bytes, the limit is " + MAX_BYTES + " (16 MiB)");
     }
 
     static Value of(Content content) {
@@ -61,12 +58,12 @@ public final class Value implements Recordable {
         return new Value(id, null);
     }
 
-    /** A large value with bytes from the disk, which has checked them; null if their number is wrong. */
+    /** Returns a large value with bytes from storage, which has verified them; null if the length is wrong. */
     static @Nullable Value stored(ContentId id, byte @Nullable [] bytes) {
         return bytes == null || bytes.length != id.sizeBytes() ? null : new Value(id, bytes);
     }
 
-    /** The bytes; empty while {@link #isPresent} is false. Do not change them. */
+    /** Returns the bytes, which must not be modified; empty while {@link #isPresent} is false. */
     public byte[] bytes() {
         byte[] known = bytes;
         return known == null ? NONE : known;
@@ -84,22 +81,22 @@ public final class Value implements Recordable {
         return Arrays.asList(id, isPresent(), bytes());
     }
 
-    /** Passes the size, and then the bytes of a small value or the hash of a large one. */
-    Value pass(Fields f) {
+    /** Visits the size, then the bytes of a small value or the hash of a large one. */
+    Value visitFields(Fields f) {
         int size = f.varint(size(), 0, MAX_BYTES);
         if (size > INLINE_BYTES) {
-            ContentId passed = (id == null ? ContentId.NONE : id).pass(f, size);
+            ContentId passed = (id == null ? ContentId.NONE : id).visitFields(f, size);
             return f.isReading() ? absent(passed) : this;
         }
         byte[] passed = f.raw(bytes(), size);
         return f.isReading() ? of(passed) : this;
     }
 
-    boolean isRemoval() {
+    boolean isDelete() {
         return id == null && bytes == null;
     }
 
-    /** Whether these are bytes that travel with their update. */
+    /** Returns whether the bytes are sent inline with their update. */
     boolean isSmall() {
         return id == null && bytes != null;
     }

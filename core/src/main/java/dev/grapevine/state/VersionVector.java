@@ -10,11 +10,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The causal past of an entry as a version vector: for each origin that wrote the entry, its newest version seen. A
- * write that gives a context back replaces exactly what its author saw. Immutable.
+ * The causal context of an entry: for each origin that wrote to it, the highest version seen. A write that passes a
+ * context back replaces exactly the values that its author had read. Immutable.
  */
 public final class VersionVector implements Recordable {
-    /** The empty past. */
     public static final VersionVector EMPTY = new VersionVector(new Origin[0], new long[0]);
 
     private static final Origin ANY = Origin.writer(0);
@@ -27,50 +26,50 @@ public final class VersionVector implements Recordable {
         this.versions = versions;
     }
 
-    /** The past of one origin's writes up to {@code version}, {@code >= 1}. */
+    /** Returns a vector that covers one origin's writes up to {@code version}, {@code >= 1}. */
     public static VersionVector of(Origin origin, long version) {
         return new VersionVector(new Origin[] {origin}, new long[] {version});
     }
 
-    /** Several origins in ascending order. */
+    /** Returns a vector from a map whose origins are in ascending order. */
     static VersionVector of(Map<Origin, Long> versions) {
         long[] numbers = versions.values().stream().mapToLong(Long::longValue).toArray();
         return new VersionVector(versions.keySet().toArray(new Origin[0]), numbers);
     }
 
     /**
-     * Reads the result of {@link #bytes}.
+     * Decodes the result of {@link #bytes}.
      *
-     * @throws IllegalArgumentException if these bytes are no context
+     * @throws IllegalArgumentException if the bytes are not a valid version vector
      */
     public static VersionVector of(byte[] bytes) {
         try {
             Fields from = Fields.reader(ByteBuffer.wrap(bytes));
-            VersionVector context = EMPTY.pass(from);
+            VersionVector context = EMPTY.visitFields(from);
             from.check(!from.hasMore(false));
             return context;
         } catch (MalformedPacketException e) {
-            throw new IllegalArgumentException("these bytes are no context of a read", e);
+            throw new IllegalArgumentException("invalid causal context", e);
         }
     }
 
-    /** This context as bytes, to store it and give it back with a later write. */
+    /** Encodes this vector, so that a client can store it and pass it back with a later write. */
     public byte[] bytes() {
         Fields out = Fields.growingWriter();
-        pass(out);
+        visitFields(out);
         return out.toByteArray();
     }
 
-    VersionVector pass(Fields f) {
-        return pass(f, f.count(size(), Integer.MAX_VALUE, 2));
+    VersionVector visitFields(Fields f) {
+        return visitFields(f, f.count(size(), Integer.MAX_VALUE, 2));
     }
 
-    /** Passes {@code size} origins with their versions. */
-    VersionVector pass(Fields f, int size) {
+    /** Visits {@code size} origins with their versions. */
+    VersionVector visitFields(Fields f, int size) {
         f.require(2L * size);
         VersionVector passed = f.isReading() ? new VersionVector(new Origin[size], new long[size]) : this;
         for (int i = 0; i < size; i++) {
-            Origin origin = (i < origins.length ? origins[i] : ANY).pass(f);
+            Origin origin = (i < origins.length ? origins[i] : ANY).visitFields(f);
             long version = f.varint(f.isReading() ? 0 : versions[i], 1, Origin.MAX_VERSION);
             if (!f.isReading()) continue;
             f.check(i == 0 || passed.origins[i - 1].compareTo(origin) < 0);
@@ -80,11 +79,11 @@ public final class VersionVector implements Recordable {
         return size == 0 ? EMPTY : passed;
     }
 
-    /** The part of this context about the wanted origins. */
-    VersionVector only(Predicate<Origin> accepted) {
-        VersionVector only = EMPTY;
-        for (int i = 0; i < size(); i++) if (accepted.test(origins[i])) only = only.with(origins[i], versions[i]);
-        return only;
+    /** Returns the part of this vector whose origins match the predicate. */
+    VersionVector filter(Predicate<Origin> accepted) {
+        VersionVector filtered = EMPTY;
+        for (int i = 0; i < size(); i++) if (accepted.test(origins[i])) filtered = filtered.with(origins[i], versions[i]);
+        return filtered;
     }
 
     /** Number of origins in this context. */
@@ -108,18 +107,18 @@ public final class VersionVector implements Recordable {
         return at < 0 ? 0 : versions[at];
     }
 
-    /** Whether this past includes update {@code version} of {@code origin}. */
+    /** Returns whether this vector covers update {@code version} of {@code origin}. */
     public boolean covers(Origin origin, long version) {
         return get(origin) >= version;
     }
 
-    /** Whether all of this past is among those updates. */
-    boolean isIn(Entry.Seen seen) {
+    /** Returns whether {@code seen} covers this whole vector. */
+    boolean isCoveredBy(Entry.Seen seen) {
         for (int i = 0; i < size(); i++) if (!seen.covers(origins[i], versions[i])) return false;
         return true;
     }
 
-    /** This past together with all writes of {@code origin} up to {@code version}. */
+    /** Returns this vector extended to cover {@code origin} up to {@code version}. */
     public VersionVector with(Origin origin, long version) {
         int at = Arrays.binarySearch(origins, origin);
         if (at >= 0) {
@@ -129,18 +128,18 @@ public final class VersionVector implements Recordable {
             return new VersionVector(origins, changed);
         }
         int to = -at - 1;
-        Origin[] more = new Origin[origins.length + 1];
+        Origin[] extended = new Origin[origins.length + 1];
         long[] changed = new long[versions.length + 1];
-        System.arraycopy(origins, 0, more, 0, to);
+        System.arraycopy(origins, 0, extended, 0, to);
         System.arraycopy(versions, 0, changed, 0, to);
-        more[to] = origin;
+        extended[to] = origin;
         changed[to] = version;
-        System.arraycopy(origins, to, more, to + 1, origins.length - to);
+        System.arraycopy(origins, to, extended, to + 1, origins.length - to);
         System.arraycopy(versions, to, changed, to + 1, origins.length - to);
-        return new VersionVector(more, changed);
+        return new VersionVector(extended, changed);
     }
 
-    /** The union of two pasts. */
+    /** Returns the pointwise maximum of two vectors. */
     public VersionVector join(VersionVector other) {
         VersionVector joined = this;
         for (int i = 0; i < other.size(); i++) joined = joined.with(other.origins[i], other.versions[i]);

@@ -1,7 +1,6 @@
 /**
- * Replicated state: facts that one node owns, and entries that any node may write, in one store with one anti-entropy
- * protocol. The package knows no socket and no membership; it receives the members as an input. The design is in {@code
- * docs/protocols/state.md}.
+ * Replicated state: single-writer node state and multi-writer CRDTs, in one store with one anti-entropy protocol.
+ * Membership is an input. The design is in {@code docs/protocols/state.md}.
  */
 @NullMarked
 package dev.grapevine.state;

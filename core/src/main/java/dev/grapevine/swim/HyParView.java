@@ -11,13 +11,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps partial views of the cluster (Leitão, Pereira, Rodrigues, DSN 2007), so that a node needs no table of all
- * members. The small, symmetric active view holds the neighbours that a node talks to. The larger passive view holds
- * replacements for failed neighbours; shuffles keep it fresh.
+ * HyParView (Leitão, Pereira, Rodrigues, DSN 2007): maintains partial views, so that a node needs no table of all
+ * members. The small, symmetric active view holds the node's neighbors. The larger passive view holds replacements for
+ * failed neighbors and is refreshed by shuffles.
  *
- * <p>The paper relies on TCP to detect broken neighbours. Here the driver reports each peer that it could not reach as
- * {@link Input.Unreachable}, and a request without an answer in time counts the same. Joins and accepted walks are
- * answered, so that both ends of a link know of it.
+ * <p>The paper relies on TCP to detect failed neighbors. Here the driver reports each unreachable peer as {@link
+ * Input.Unreachable}, and a request timeout has the same effect. Joins and accepted walks get a reply, so that both
+ * ends know about a link.
  */
 public final class HyParView {
     /**
@@ -53,17 +53,20 @@ public final class HyParView {
         /** The sender joins the overlay. */
         record Join() implements Message {}
 
-        /** {@code joiner} is new. Pass this on, or become its neighbour at the end of the walk. */
+        /**
+         * Announces {@code joiner}. The receiver forwards this, or becomes its neighbor at the end of the random walk.
+         */
         record ForwardJoin(Address joiner, int ttl) implements Message {}
 
         /**
-         * A request to become neighbours.
+         * A request to become neighbors.
          *
-         * @param urgent the sender has no other neighbour or introduces a joiner, so the receiver must accept
+         * @param urgent high priority: the sender has no other neighbor or is linking to a joiner, so the receiver must
+         *     accept
          */
         record Neighbor(boolean urgent) implements Message {}
 
-        /** Answers {@link Join} and {@link Neighbor}. */
+        /** The reply to {@link Join} and {@link Neighbor}. */
         record NeighborReply(boolean accepted) implements Message {}
 
         /** The sender is alive but no longer a neighbour. */
@@ -72,11 +75,11 @@ public final class HyParView {
         /** Peers that {@code origin} knows, to be exchanged with the node at the end of the walk. */
         record Shuffle(Address origin, List<Address> peers, int ttl) implements Message {}
 
-        /** As many peers in return. */
+        /** The same number of peers in return. */
         record ShuffleReply(List<Address> peers) implements Message {}
     }
 
-    /** Everything that this machine reacts to. */
+    /** The inputs of this machine. */
     public sealed interface Input {
         /** Join the overlay through that peer. */
         record JoinBy(Address contact) implements Input {}
@@ -118,8 +121,8 @@ public final class HyParView {
     private final List<Address> active = new ArrayList<>();
     private final List<Address> passive = new ArrayList<>();
     private final Timers<Timer> timers = new Timers<>();
-    private final Set<Address> requested = new LinkedHashSet<>(); // requests without an answer yet
-    private final Set<Address> refusedBy = new LinkedHashSet<>(); // peers not to ask again before the next shuffle
+    private final Set<Address> requested = new LinkedHashSet<>(); // requests that await a reply
+    private final Set<Address> rejectedBy = new LinkedHashSet<>(); // peers not to ask again before the next shuffle
     private List<Address> lastShuffled = List.of();
 
     public HyParView(Address self, Settings settings, RandomGenerator random) {
@@ -139,7 +142,7 @@ public final class HyParView {
         return List.copyOf(passive);
     }
 
-    /** When the driver owes the next {@link Input.Tick}. */
+    /** Returns when the next {@link Input.Tick} is due. */
     public long nextDeadlineNanos() {
         return timers.nextDeadlineNanos();
     }
@@ -150,7 +153,7 @@ public final class HyParView {
             case Input.JoinBy(Address contact) -> {
                 if (!contact.equals(self) && !active.contains(contact)) {
                     effects.add(new Effect.Send(contact, new Message.Join()));
-                    await(contact, nowNanos);
+                    expectReply(contact, nowNanos);
                 }
             }
             case Input.Candidates(List<Address> peers) -> {
@@ -181,7 +184,7 @@ public final class HyParView {
             case Message.Disconnect() -> {
                 if (removeActive(from, effects)) {
                     addPassive(from, List.of());
-                    refusedBy.add(from); // it just dropped this link to make room; do not ask at once
+                    rejectedBy.add(from); // it just dropped this link to make room; do not ask at once
                     fill(nowNanos, effects);
                 }
             }
@@ -210,8 +213,8 @@ public final class HyParView {
             return;
         }
         if (ttl == settings.passiveWalk()) addPassive(joiner, List.of());
-        int left = Math.min(ttl, settings.activeWalk()) - 1; // a peer cannot start a longer walk than we would
-        effects.add(new Effect.Send(next, new Message.ForwardJoin(joiner, left)));
+        int remainingTtl = Math.min(ttl, settings.activeWalk()) - 1; // a peer cannot start a longer walk than we would
+        effects.add(new Effect.Send(next, new Message.ForwardJoin(joiner, remainingTtl)));
     }
 
     private void onNeighbor(Address from, boolean urgent, List<Effect> effects) {
@@ -223,13 +226,13 @@ public final class HyParView {
 
     private void onReply(Address from, boolean accepted, long nowNanos, List<Effect> effects) {
         if (!requested.remove(from)) {
-            // The answer came too late, or nobody asked. Without this message only the other side would keep the link.
+            // A late or unsolicited reply. Disconnect, or the link would be one-sided.
             if (accepted && !active.contains(from)) effects.add(new Effect.Send(from, new Message.Disconnect()));
             return;
         }
         timers.cancel(new Timer.ReplyDue(from));
         if (accepted) addActive(from, effects);
-        else refusedBy.add(from);
+        else rejectedBy.add(from);
         fill(nowNanos, effects);
     }
 
@@ -244,7 +247,7 @@ public final class HyParView {
         if (active.isEmpty() && passive.isEmpty() && requested.isEmpty()) effects.add(new Effect.Isolated());
     }
 
-    /** Asks passive peers until the open requests would fill the active view. */
+    /** Sends neighbor requests to passive peers until the pending ones would fill the active view. */
     private void fill(long nowNanos, List<Effect> effects) {
         while (active.size() + requested.size() < settings.activeSize()) {
             Address candidate = randomCandidate();
@@ -255,17 +258,17 @@ public final class HyParView {
 
     private @Nullable Address randomCandidate() {
         List<Address> candidates = new ArrayList<>();
-        for (Address peer : passive) if (!requested.contains(peer) && !refusedBy.contains(peer)) candidates.add(peer);
-        return candidates.isEmpty() ? null : any(candidates);
+        for (Address peer : passive) if (!requested.contains(peer) && !rejectedBy.contains(peer)) candidates.add(peer);
+        return candidates.isEmpty() ? null : pickRandom(candidates);
     }
 
     private void request(Address peer, boolean urgent, long nowNanos, List<Effect> effects) {
         if (requested.contains(peer)) return;
         effects.add(new Effect.Send(peer, new Message.Neighbor(urgent)));
-        await(peer, nowNanos);
+        expectReply(peer, nowNanos);
     }
 
-    private void await(Address peer, long nowNanos) {
+    private void expectReply(Address peer, long nowNanos) {
         requested.add(peer);
         timers.set(new Timer.ReplyDue(peer), nowNanos + settings.replyNanos());
     }
@@ -273,7 +276,7 @@ public final class HyParView {
     private void addActive(Address peer, List<Effect> effects) {
         if (active.contains(peer)) return;
         if (active.size() >= settings.activeSize()) {
-            Address leaving = any(active);
+            Address leaving = pickRandom(active);
             removeActive(leaving, effects);
             addPassive(leaving, List.of());
             effects.add(new Effect.Send(leaving, new Message.Disconnect()));
@@ -289,31 +292,31 @@ public final class HyParView {
         return true;
     }
 
-    private void addPassive(Address peer, List<Address> sacrificeFirst) {
+    private void addPassive(Address peer, List<Address> evictFirst) {
         if (peer.equals(self) || active.contains(peer) || passive.contains(peer)) return;
         if (passive.size() >= settings.passiveSize()) {
             Optional<Address> sent =
-                    sacrificeFirst.stream().filter(passive::contains).findFirst();
-            passive.remove(sent.orElseGet(() -> any(passive)));
+                    evictFirst.stream().filter(passive::contains).findFirst();
+            passive.remove(sent.orElseGet(() -> pickRandom(passive)));
         }
         passive.add(peer);
     }
 
-    private @Nullable Address randomActiveExcept(Address one, Address another) {
+    private @Nullable Address randomActiveExcept(Address first, Address second) {
         List<Address> others = new ArrayList<>(active);
-        others.remove(one);
-        others.remove(another);
-        return others.isEmpty() ? null : any(others);
+        others.remove(first);
+        others.remove(second);
+        return others.isEmpty() ? null : pickRandom(others);
     }
 
     // ---- shuffles
 
     private void shuffle(long nowNanos, List<Effect> effects) {
         timers.set(new Timer.NextShuffle(), nowNanos + settings.shuffleNanos());
-        refusedBy.clear();
+        rejectedBy.clear();
         fill(nowNanos, effects);
         if (active.isEmpty()) return;
-        Address target = any(active);
+        Address target = pickRandom(active);
         List<Address> shuffled = new ArrayList<>();
         shuffled.add(self);
         List<Address> others = new ArrayList<>(active);
@@ -328,8 +331,8 @@ public final class HyParView {
         if (origin.equals(self)) return;
         Address next = ttl <= 1 ? null : randomActiveExcept(from, origin);
         if (next != null) {
-            int left = Math.min(ttl, settings.activeWalk()) - 1;
-            effects.add(new Effect.Send(next, new Message.Shuffle(origin, peers, left)));
+            int remainingTtl = Math.min(ttl, settings.activeWalk()) - 1;
+            effects.add(new Effect.Send(next, new Message.Shuffle(origin, peers, remainingTtl)));
             return;
         }
         List<Address> returned = sample(passive, peers.size());
@@ -341,7 +344,7 @@ public final class HyParView {
         for (Address peer : peers) addPassive(peer, sent);
     }
 
-    private Address any(List<Address> peers) {
+    private Address pickRandom(List<Address> peers) {
         return peers.get(random.nextInt(peers.size()));
     }
 

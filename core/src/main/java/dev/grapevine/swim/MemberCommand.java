@@ -5,12 +5,11 @@ import dev.grapevine.core.Command;
 import dev.grapevine.membership.Tags;
 import java.util.List;
 
-/** The application's commands about this node as a member. Their answers carry no result. */
+/** The application's membership commands. They complete without a result. */
 public sealed interface MemberCommand extends Command {
     /**
-     * Joins a cluster through these seeds, {@code host:port} or literal addresses, and never stops trying. Answered
-     * once this node knows another member, or after a moment without an answer from any seed; refused if another node
-     * has its name.
+     * Joins a cluster through these seeds ({@code host:port} or literal addresses), retrying indefinitely. Completes
+     * once this node knows another member, or after a short timeout if no seed responds. Rejected on a name conflict.
      */
     record Join(List<String> seeds) implements MemberCommand {
         public Join {
@@ -18,18 +17,18 @@ public sealed interface MemberCommand extends Command {
         }
     }
 
-    /** Leaves the cluster. Answered once the news has spread. The machine does nothing afterwards. */
+    /** Leaves the cluster gracefully. Completes once the leave has been gossiped; the machine then stops. */
     record Leave() implements MemberCommand {}
 
     /** Replaces this node's tags. */
     record SetTags(Tags tags) implements MemberCommand {}
 
-    /** Announces a new address of this node. */
+    /** Advertises a new address for this node. */
     record SetAddress(Address address) implements MemberCommand {}
 
     /**
-     * Sets the addresses on which this node listens. It announces the one from which its packets arrive, once another
-     * node has reported that one.
+     * Sets the addresses that this node listens on. It advertises the one that a peer reports as the source of its
+     * packets.
      */
     record SetListenAddresses(List<Address> interfaces) implements MemberCommand {
         public SetListenAddresses {
@@ -37,6 +36,6 @@ public sealed interface MemberCommand extends Command {
         }
     }
 
-    /** Removes a failed member from the whole cluster. Refused if the member is unknown or alive. */
+    /** Removes a failed member cluster-wide. Rejected if the member is unknown or has not failed. */
     record ForceLeave(String name) implements MemberCommand {}
 }

@@ -12,18 +12,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member table: rows in the order of joining, and an open-addressing index by name. It also keeps the digest and
+ * The member table: rows in insertion order with an open-addressing index by name. It also maintains the digest and the
  * counts that every packet needs.
  *
- * <p>Each of N nodes holds N rows, so a row is only some forty bytes in a few arrays. An {@link Entry} object exists
- * only for members that need more.
+ * <p>Each of N nodes holds N rows, so a row takes only about forty bytes in parallel arrays. A {@link MemberState} is
+ * allocated only for members that need one.
  */
 final class MemberTable {
     private static final int LARGE = 1_024; // rows
 
     private Member[] members = new Member[16];
-    private Learned[] learned = new Learned[16]; // at insertion; later changes are in the entry
-    private @Nullable Entry[] entries = new @Nullable Entry[16];
+    private Provenance[] provenance = new Provenance[16]; // as of insertion; later changes are in the MemberState
+    private @Nullable MemberState[] states = new @Nullable MemberState[16];
     private long[] hashes = new long[16]; // of the member names
     private int[] versions = new int[16]; // hashes of the member versions, 0 for members that left
     private int size;
@@ -41,31 +41,31 @@ final class MemberTable {
     }
 
     /** When and how this node learned the present state of that member. */
-    Learned learned(int row) {
-        Entry entry = entries[row];
-        return entry == null ? learned[row] : entry.learned;
+    Provenance provenance(int row) {
+        MemberState state = states[row];
+        return state == null ? provenance[row] : state.provenance;
     }
 
     /** Past evidence about that member, oldest first; null if it only ever joined. */
     @Nullable
     ArrayDeque<Evidence> history(int row) {
-        Entry entry = entries[row];
-        return entry == null ? null : entry.history;
+        MemberState state = states[row];
+        return state == null ? null : state.history;
     }
 
-    /** The entry of that row, created on first use. */
-    Entry entry(int row) {
-        Entry entry = entries[row];
-        if (entry == null) entries[row] = entry = new Entry(members[row], learned[row], row);
-        return entry;
+    /** Returns the state of that row, allocating it on first use. */
+    MemberState state(int row) {
+        MemberState state = states[row];
+        if (state == null) states[row] = state = new MemberState(members[row], provenance[row], row);
+        return state;
     }
 
-    /** {@link Member#hash} of the member's name. */
+    /** Returns the {@link Member#hash} of the member's name. */
     long hash(int row) {
         return hashes[row];
     }
 
-    /** {@link Member#versionHash}; 0 if the member has left, since nodes need not agree on those. */
+    /** Returns the {@link Member#versionHash}; 0 if the member has left, because nodes need not agree on those. */
     int versionHash(int row) {
         return versions[row];
     }
@@ -79,7 +79,7 @@ final class MemberTable {
         return failed;
     }
 
-    /** XOR of the version hashes of all members that have not left. Equal tables have equal digests. */
+    /** Returns the XOR of the version hashes of all members that have not left. */
     int digest() {
         return digest;
     }
@@ -101,33 +101,33 @@ final class MemberTable {
     }
 
     @Nullable
-    Entry entry(String name) {
+    MemberState state(String name) {
         int row = row(name);
-        return row < 0 ? null : entry(row);
+        return row < 0 ? null : state(row);
     }
 
-    /** The entries of all members with this status. */
-    List<Entry> entries(Status status) {
-        List<Entry> found = new ArrayList<>();
-        for (int row = 0; row < size; row++) if (members[row].status() == status) found.add(entry(row));
+    /** Returns the states of all members with this status. */
+    List<MemberState> states(Status status) {
+        List<MemberState> found = new ArrayList<>();
+        for (int row = 0; row < size; row++) if (members[row].status() == status) found.add(state(row));
         return found;
     }
 
     /** Adds a member with a new name and returns its row. */
-    int add(Member member, Learned how) {
+    int add(Member member, Provenance origin) {
         if (size == members.length) {
-            // Large tables grow by a quarter only: unused space also counts N times in a cluster of N nodes.
-            int room = size < LARGE ? size * 2 : size + size / 4;
-            members = Arrays.copyOf(members, room);
-            learned = Arrays.copyOf(learned, room);
-            entries = Arrays.copyOf(entries, room);
-            hashes = Arrays.copyOf(hashes, room);
-            versions = Arrays.copyOf(versions, room);
+            // Large tables grow by only a quarter: slack is paid N times in a cluster of N nodes.
+            int capacity = size < LARGE ? size * 2 : size + size / 4;
+            members = Arrays.copyOf(members, capacity);
+            provenance = Arrays.copyOf(provenance, capacity);
+            states = Arrays.copyOf(states, capacity);
+            hashes = Arrays.copyOf(hashes, capacity);
+            versions = Arrays.copyOf(versions, capacity);
         }
         if (size * 4 >= index.length * (size < LARGE ? 2 : 3)) grow();
         int row = size;
         members[row] = member;
-        learned[row] = how;
+        provenance[row] = origin;
         hashes[row] = Member.hash(member.name());
         link(size++);
         count(row, 1);
@@ -135,31 +135,31 @@ final class MemberTable {
     }
 
     /** Replaces a member; the name must stay the same. */
-    void update(Entry entry, Member member) {
-        count(entry.row, -1);
-        members[entry.row] = member;
-        entry.member = member;
-        count(entry.row, 1);
+    void update(MemberState state, Member member) {
+        count(state.row, -1);
+        members[state.row] = member;
+        state.member = member;
+        count(state.row, 1);
     }
 
     /** Removes a member. The last row moves into its place. */
-    void remove(Entry entry) {
-        int row = entry.row;
+    void remove(MemberState state) {
+        int row = state.row;
         count(row, -1);
         unlink(row);
-        entry.row = -1;
+        state.row = -1;
         int last = --size;
         if (row != last) {
             index[slotOf(last)] = row + 1;
             members[row] = members[last];
-            learned[row] = learned[last];
+            provenance[row] = provenance[last];
             hashes[row] = hashes[last];
             versions[row] = versions[last];
-            Entry moved = entries[last];
-            entries[row] = moved;
+            MemberState moved = states[last];
+            states[row] = moved;
             if (moved != null) moved.row = row;
         }
-        entries[last] = null;
+        states[last] = null;
     }
 
     /** All rows whose name hash lies on the ring between {@code from} and {@code to}, members that left included. */
@@ -182,14 +182,16 @@ final class MemberTable {
         return Arrays.copyOf(rows, found);
     }
 
-    /** The next live member after {@code of} on a ring that is the same for every node; -1 if there is none. */
-    int successor(int of, long ring) {
-        long from = Hash.mix(hashes[of] ^ ring);
+    /**
+     * Returns the row of the next live member after {@code origin} on a ring that all nodes share; -1 if there is none.
+     */
+    int successor(int origin, long ring) {
+        long from = Hash.mix(hashes[origin] ^ ring);
         int successor = -1;
         long nearest = -1; // unsigned
         for (int row = 0; row < size; row++) {
             long distance = Hash.mix(hashes[row] ^ ring) - from;
-            if (Long.compareUnsigned(distance, nearest) >= 0 || row == of || !members[row].isLive()) continue;
+            if (Long.compareUnsigned(distance, nearest) >= 0 || row == origin || !members[row].isLive()) continue;
             successor = row;
             nearest = distance;
         }
@@ -197,43 +199,43 @@ final class MemberTable {
     }
 
     /**
-     * Draws up to {@code wanted} distinct live members, uniformly, without {@code not} and {@code alsoNot}. The number
-     * of draws is bounded, so a table of mostly dead members may give fewer.
+     * Samples up to {@code limit} distinct live members uniformly, skipping the excluded ones. The number of attempts
+     * is bounded, so a table of mostly dead members may yield fewer.
      */
-    List<Member> sample(int wanted, Entry not, @Nullable Entry alsoNot, RandomGenerator random) {
-        int but = alsoNot == null ? -1 : alsoNot.row;
-        int candidates = live - (not.member.isLive() ? 1 : 0) - (alsoNot != null && alsoNot.member.isLive() ? 1 : 0);
-        wanted = Math.min(wanted, candidates);
-        List<Member> drawn = new ArrayList<>();
-        if (wanted <= 0) return drawn;
+    List<Member> sample(int limit, MemberState excluded, @Nullable MemberState alsoExcluded, RandomGenerator random) {
+        int alsoExcludedRow = alsoExcluded == null ? -1 : alsoExcluded.row;
+        int candidates = live - (excluded.member.isLive() ? 1 : 0) - (alsoExcluded != null && alsoExcluded.member.isLive() ? 1 : 0);
+        limit = Math.min(limit, candidates);
+        List<Member> sampled = new ArrayList<>();
+        if (limit <= 0) return sampled;
         int offset = random.nextInt(size);
-        if (wanted * 3 >= candidates || live * 4 < size) return reservoir(wanted, not.row, but, random);
-        for (int draws = 0; drawn.size() < wanted && draws < 64 * wanted; draws++) {
-            int row = draws == 0 ? offset : random.nextInt(size);
+        if (limit * 3 >= candidates || live * 4 < size) return reservoir(limit, excluded.row, alsoExcludedRow, random);
+        for (int attempts = 0; sampled.size() < limit && attempts < 64 * limit; attempts++) {
+            int row = attempts == 0 ? offset : random.nextInt(size);
             Member member = members[row];
-            if (row != not.row && row != but && member.isLive() && !drawn.contains(member)) drawn.add(member);
+            if (row != excluded.row && row != alsoExcludedRow && member.isLive() && !sampled.contains(member)) sampled.add(member);
         }
-        return drawn;
+        return sampled;
     }
 
-    private List<Member> reservoir(int wanted, int not, int alsoNot, RandomGenerator random) {
-        List<Member> drawn = new ArrayList<>(wanted);
+    private List<Member> reservoir(int limit, int excluded, int alsoExcluded, RandomGenerator random) {
+        List<Member> sampled = new ArrayList<>(limit);
         for (int row = 0, seen = 0; row < size; row++) {
-            if (row == not || row == alsoNot || !members[row].isLive()) continue;
-            if (seen++ < wanted) drawn.add(members[row]);
+            if (row == excluded || row == alsoExcluded || !members[row].isLive()) continue;
+            if (seen++ < limit) sampled.add(members[row]);
             else {
-                int place = random.nextInt(seen);
-                if (place < wanted) drawn.set(place, members[row]);
+                int index = random.nextInt(seen);
+                if (index < limit) sampled.set(index, members[row]);
             }
         }
-        return drawn;
+        return sampled;
     }
 
-    private void count(int row, int by) {
+    private void count(int row, int delta) {
         Member member = members[row];
-        if (member.isLive()) live += by;
-        if (member.status() == Status.FAILED) failed += by;
-        if (by > 0) versions[row] = member.status() == Status.LEFT ? 0 : member.versionHash(hashes[row]);
+        if (member.isLive()) live += delta;
+        if (member.status() == Status.FAILED) failed += delta;
+        if (delta > 0) versions[row] = member.status() == Status.LEFT ? 0 : member.versionHash(hashes[row]);
         digest ^= versions[row];
     }
 

@@ -16,20 +16,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the membership protocol of one node: SWIM with Lifeguard, anti-entropy of the member table, seeds, and the
- * return of failed members.
+ * The membership protocol of one node: SWIM with Lifeguard, anti-entropy for the member table, seeds, and reconnecting
+ * to failed members.
  *
- * <p>This class receives all inputs and passes each to the part in charge. {@link View} keeps the members, {@link
- * Prober} probes them, {@link Suspicions} declares them failed, {@link Sync} compares tables, {@link Seeds} finds the
- * cluster, {@link Self} refutes claims about this node, and {@link Health} tracks how well this node itself works.
+ * <p>This class dispatches inputs. {@link MemberList} merges updates, {@link Prober} probes members, {@link
+ * SuspicionTracker} declares them failed, {@link AntiEntropy} compares tables, {@link SeedList} finds the cluster,
+ * {@link LocalMember} refutes claims about this node, {@link LocalHealth} and {@link FlapDamper} track this node's own
+ * condition, and a {@link ViewStrategy} decides whether the table holds all members or a few neighbors.
  */
 public final class Membership {
-    /** Everything that this machine reacts to. */
+    /** The inputs of this machine. */
     public sealed interface Input {
-        /** A message of a peer, already checked. */
+        /** A validated message from a peer. */
         record Received(Route from, Message message) implements Input {}
 
-        /** The host accepted the stream opened for {@link Effect.SendByStream}. Its process has not answered yet. */
+        /** The host accepted the TCP connection for {@link Effect.SendByStream}. Its process has not replied yet. */
         record StreamAccepted(Address to, int sequence) implements Input {}
 
         /** A stream opened for {@link Effect.SendByStream} failed; {@code sequence} is the one given there. */
@@ -38,7 +39,7 @@ public final class Membership {
         /** A command of the application. */
         record CommandReceived(MemberCommand command) implements Input {}
 
-        /** Addresses remembered from an earlier run, tried like seeds. */
+        /** Addresses persisted by an earlier run, tried like seeds. */
         record KnownPeers(List<Address> addresses) implements Input {}
 
         /** The result of a {@link Effect.Resolve}. */
@@ -62,13 +63,13 @@ public final class Membership {
         /** Send up to {@code packets} packets of queued updates, none if there are none. */
         record Gossip(Address to, int packets) implements Effect {}
 
-        /** Open a stream and send the message on it. Answers arrive on the same stream. */
+        /** Open a TCP stream and send the message on it. Replies arrive on the same stream. */
         record SendByStream(Address to, int sequence, Message message, long timeoutNanos) implements Effect {}
 
         /** Publish an event to the application. */
         record Publish(MembershipEvent event) implements Effect {}
 
-        /** Look up a name. */
+        /** Resolve a host name. */
         record Resolve(String host, int port) implements Effect {}
 
         /**
@@ -77,26 +78,26 @@ public final class Membership {
          */
         record DigestMismatch(Address peer) implements Effect {}
 
-        /** A member answered a datagram after {@code roundTripNanos}. */
+        /** A member acked a UDP probe after {@code roundTripNanos}. */
         record RttMeasured(Member member, long roundTripNanos) implements Effect {}
 
-        /** The other members have been informed that this node leaves. */
+        /** This node's leave has been gossiped. */
         record LeaveDone() implements Effect {}
     }
 
-    private static final int DECIDING_PERIODS = 2; // a full probe takes this long; a suspicion may follow
-    private static final int RENEWAL_PERIODS = 10;
-    private static final int FEW = 16; // up to this size every member can compare tables with every other
+    private static final int LONG_PAUSE_INTERVALS = 2; // probe intervals: a full probe takes this long and may start a suspicion
+    private static final int MIN_RENEWAL_INTERVALS = 10;
 
-    private final Turn turn;
-    private final Seeds seeds;
-    private final View view;
-    private final Self self;
-    private final Suspicions suspicions;
+    private final MembershipContext context;
+    private final SeedList seeds;
+    private final MemberList memberList;
+    private final LocalMember self;
+    private final SuspicionTracker suspicions;
     private final Prober prober;
-    private final Sync sync;
-    private final Announcements announcements;
-    private final Admission admission;
+    private final AntiEntropy antiEntropy;
+    private final MemberAnnouncer announcer;
+    private final JoinHandler joinHandler;
+    private final ViewStrategy view;
     private boolean started;
     private boolean leaving;
     private boolean left;
@@ -104,158 +105,112 @@ public final class Membership {
 
     /** Creates the machine for {@code self}, a live member. {@code random} must belong to this node alone. */
     public Membership(Member self, MembershipSettings settings, RandomGenerator random) {
-        turn = new Turn(settings, self, random);
-        seeds = new Seeds(turn);
-        view = new View(turn, seeds);
-        this.self = view.self;
-        suspicions = new Suspicions(turn, view);
+        context = new MembershipContext(settings, self, random);
+        seeds = new SeedList(context);
+        memberList = new MemberList(context, seeds);
+        this.self = memberList.self;
+        suspicions = new SuspicionTracker(context, memberList);
         prober = suspicions.prober;
-        sync = new Sync(turn, view, prober);
-        announcements = new Announcements(turn, view, sync);
-        admission = new Admission(turn, view, prober, announcements);
+        antiEntropy = new AntiEntropy(context, memberList, prober);
+        announcer = new MemberAnnouncer(context, memberList, antiEntropy);
+        joinHandler = new JoinHandler(context, memberList, prober, announcer);
+        view = settings.partialView() ? new PartialView(context, memberList, seeds, prober, antiEntropy) : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
+        context.setView(view);
     }
 
     /** Applies one input and appends what the driver must do, in order, to {@code effects}. */
     public void handle(Input input, long nowNanos, List<Effect> effects) {
-        turn.begin(nowNanos, effects);
+        context.begin(nowNanos, effects);
         if (left) return;
         if (!started) start();
         switch (input) {
             case Input.Received(Route from, Message message) -> {
-                if (self.holder() == null || isForOutsiders(message)) received(from, message);
+                if (self.conflicting() == null || isAllowedDuringConflict(message)) onMessage(from, message);
             }
-            case Input.StreamAccepted(Address to, int sequence) -> prober.streamAccepted(sequence);
+            case Input.StreamAccepted(Address to, int sequence) -> prober.onStreamAccepted(sequence);
             case Input.StreamFailed(Address to, int sequence, CloseReason reason) -> {
-                prober.streamFailed(sequence, reason);
-                announcements.streamFailed(sequence);
+                prober.onStreamFailed(sequence, reason);
+                announcer.onStreamFailed(sequence);
             }
-            case Input.CommandReceived(MemberCommand command) -> commanded(command);
-            case Input.KnownPeers(List<Address> addresses) -> seeds.remember(addresses);
+            case Input.CommandReceived(MemberCommand command) -> onCommand(command);
+            case Input.KnownPeers(List<Address> addresses) -> seeds.addKnownPeers(addresses);
             case Input.Resolved(String host, int port, List<Address> addresses) ->
-                seeds.resolved(host, port, addresses);
-            case Input.NewGeneration() -> self.outbid(turn.self.member.generation());
-            case Input.Paused(long pauseNanos) -> paused(pauseNanos);
+                seeds.onResolved(host, port, addresses);
+            case Input.NewGeneration() -> self.supersede(context.self.member.generation());
+            case Input.Paused(long pauseNanos) -> onPause(pauseNanos);
             case Input.Tick() -> {}
         }
         tick();
     }
 
-    private void commanded(MemberCommand command) {
+    private void onCommand(MemberCommand command) {
         switch (command) {
             case MemberCommand.Join(List<String> names) -> seeds.join(names);
             case MemberCommand.Leave() -> leave();
-            case MemberCommand.SetTags(Tags tags) -> changeSelf(turn.self.member.address(), tags);
-            case MemberCommand.SetAddress(Address address) -> changeSelf(address, turn.self.member.tags());
-            case MemberCommand.SetListenAddresses(List<Address> interfaces) -> self.listensOn(interfaces);
-            case MemberCommand.ForceLeave(String name) -> view.forget(name);
+            case MemberCommand.SetTags(Tags tags) -> changeSelf(context.self.member.address(), tags);
+            case MemberCommand.SetAddress(Address address) -> changeSelf(address, context.self.member.tags());
+            case MemberCommand.SetListenAddresses(List<Address> interfaces) -> self.setListenAddresses(interfaces);
+            case MemberCommand.ForceLeave(String name) -> memberList.forceLeave(name);
         }
     }
 
-    private static boolean isForOutsiders(Message message) {
+    private static boolean isAllowedDuringConflict(Message message) {
         return message instanceof Message.ObservedAddress
                 || message instanceof Message.Announce
                 || message instanceof Message.NameConflict;
     }
 
-    /** When the driver owes the next {@link Input.Tick}. */
+    /** Returns when the next {@link Input.Tick} is due. */
     public long nextDeadlineNanos() {
         if (!started) return 0;
-        return left ? Long.MAX_VALUE : turn.timers.nextDeadlineNanos();
+        return left ? Long.MAX_VALUE : context.timers.nextDeadlineNanos();
     }
 
     private void start() {
         started = true;
+        prober.start();
         // A random phase, so that nodes started together do not probe together.
-        turn.timers.set(new Timer.ProbeDue(), turn.nowNanos + turn.random.nextLong(turn.settings.probeIntervalNanos()));
-        if (view.neighbors != null) view.neighbors.tick();
+        context.timers.set(new Timer.ProbeDue(), context.nowNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
+        view.tick();
     }
 
-    private void received(Route from, Message message) {
-        if (!from.address().equals(turn.self.member.address())) {
-            if (turn.health.received(from.address())) sync.checkSoon();
+    private void onMessage(Route from, Message message) {
+        if (!from.address().equals(context.self.member.address())) {
+            if (context.health.onPacket(from.address())) antiEntropy.startCatchUp();
         }
         if (message instanceof Message.Join(Member joiner, Address to)
-                && joiner.generation() == turn.self.member.generation()
-                && joiner.address().equals(turn.self.member.address())) seeds.reachedSelf(from.address());
-        if (view.neighbors != null) {
-            if (!leaving) view.neighbors.received(from, message, prober, sync);
-            return;
-        }
-        switch (message) {
-            case Message.Ping ping -> prober.onPing(ping, from, leaving, sync);
-            case Message.Ack ack -> {
-                announcements.acked(ack.sequence());
-                prober.onAck(ack, from, sync);
-            }
-            case Message.PingRequest request -> prober.onPingRequest(request, from);
-            case Message.Nack nack -> prober.onNack(nack, from);
-            case Message.ConfirmRequest accuse -> prober.onAccuse(accuse, from);
-            case Message.Join join -> {
-                if (!leaving) admission.onJoin(join, from);
-            }
-            case Message.Announce announce -> {
-                if (!leaving) announcements.onAnnounce(announce, from);
-            }
-            case Message.SyncRequest request -> sync.onRequest(request, from);
-            case Message.SyncSummary summary -> sync.onSummary(summary, from);
-            case Message.SyncPull pull -> sync.onPull(pull, from);
-            case Message.MemberRecord known -> sync.onKnown(known, from);
-            case Message.NameConflict duplicate -> self.onDuplicate(duplicate.other(), duplicate.ageMillis(), from);
-            case Message.ObservedAddress(Address address) -> self.seenAt(address, from);
-            case Message.Overlay views -> {} // only nodes with partial views use it
-            case Update.Alive alive -> onAlive(alive, from);
-            case Update.Suspect suspect -> suspicions.onSuspect(suspect, from);
-            case Update.Failed failed -> suspicions.onFailed(failed, from);
-            case Update.Left left -> view.onLeft(left, from);
-        }
+                && joiner.generation() == context.self.member.generation()
+                && joiner.address().equals(context.self.member.address())) seeds.reachedSelf(from.address());
+        view.onMessage(from, message, leaving);
     }
 
-    private void onAlive(Update.Alive alive, Route from) {
-        Member known = turn.table.member(alive.name());
-        boolean failed = known != null && known.status() == Status.FAILED;
-        boolean news = known == null && sync.isBehind()
-                ? view.learnQuietly(alive.member(), alive.hops(), from)
-                : view.learn(alive.member(), alive.hops(), from);
-        if (alive.hops() == 0) admission.sendSeenAddress(alive.member(), from);
-        boolean firstHand =
-                alive.hops() == 0 && from.address().equals(alive.member().address());
-        if (!news || !failed || !firstHand) return;
-        // A failed member is back. If a partition healed, its whole side returns with it. In a large cluster many nodes
-        // learn this at once, so only nodes whose own probe the member answered follow up.
-        Entry entry = turn.table.entry(alive.name());
-        boolean answers = entry != null && entry.answeredNanos == turn.nowNanos;
-        if (answers) admission.returned(alive.member());
-        if (answers || turn.table.size() <= FEW) sync.onReturn(from);
-    }
 
     private void tick() {
-        for (Timer due; (due = turn.timers.pollDue(turn.nowNanos)) != null; ) {
+        for (Timer due; (due = context.timers.pollDue(context.nowNanos)) != null; ) {
             switch (due) {
                 case Timer.ProbeDue() -> {
-                    turn.health.checkIsolation(!seeds.isEmpty());
-                    self.checkHolder();
-                    suspicions.checkStorm();
-                    if (turn.health.mayReturn())
-                        self.announce(turn.self.member.supersede(turn.health.accusedIncarnation()));
-                    Entry next = view.nextToProbe(sync.isBehind());
+                    context.health.checkIsolation(!seeds.isEmpty());
+                    self.expireConflict();
+                    suspicions.checkSelfPreservation();
+                    if (context.flapDamper.tryRelease())
+                        self.announce(context.self.member.supersede(context.flapDamper.claimedIncarnation()));
+                    MemberState next = view.nextToProbe();
                     if (next != null) prober.probe(next, Prober.Purpose.ROUTINE);
-                    if (view.neighbors != null) view.neighbors.lookAround();
-                    turn.timers.set(new Timer.ProbeDue(), turn.nowNanos + sync.probeNanos());
+                    view.onProbeInterval();
+                    context.timers.set(new Timer.ProbeDue(), context.nowNanos + antiEntropy.nextProbeDelayNanos());
                 }
                 case Timer.ProbeTimeout(int sequence) -> prober.timeout(sequence);
-                case Timer.RelayNack(int sequence) -> prober.relayNack(sequence);
-                case Timer.GossipDue() -> turn.gossip();
-                case Timer.SuspicionEnd(String name) -> suspicions.expire(name);
-                case Timer.ReviveDue(String name) -> suspicions.revive(name);
-                case Timer.Forget(String name) -> view.forgetDue(name);
-                case Timer.SeedDue(int seed) -> seeds.due(seed);
-                case Timer.AnnounceDue(Message.Announce.Kind kind) -> admission.due(kind);
-                case Timer.ViewsDue() -> {
-                    if (view.neighbors != null) view.neighbors.tick();
-                }
+                case Timer.RelayNack(int sequence) -> prober.onRelayTimeout(sequence);
+                case Timer.GossipDue() -> context.gossip();
+                case Timer.SuspicionTimeout(String name) -> suspicions.expire(name);
+                case Timer.ReconnectDue(String name) -> suspicions.reconnect(name);
+                case Timer.ReapDue(String name) -> memberList.reap(name);
+                case Timer.SeedDue(int seed) -> seeds.onRetryDue(seed);
+                case Timer.AnnounceDue(Message.Announce.Kind kind) -> joinHandler.flushBatch(kind);
+                case Timer.OverlayDue() -> view.tick();
                 case Timer.LeaveEnd() -> {
                     left = true;
-                    turn.effects.add(new Effect.LeaveDone());
+                    context.effects.add(new Effect.LeaveDone());
                     return;
                 }
             }
@@ -264,146 +219,149 @@ public final class Membership {
 
     private void changeSelf(Address address, Tags tags) {
         if (leaving) return;
-        Member next = turn.self.member.supersede(turn.self.member.incarnation());
+        Member next = context.self.member.supersede(context.self.member.incarnation());
         self.announce(next.withAddress(address, next.incarnation()).withTags(tags, next.incarnation()));
     }
 
     private void leave() {
         if (leaving) return;
         leaving = true;
-        if (view.neighbors != null) view.neighbors.leave();
+        int rounds = view.beginLeave();
         self.announceLeave();
-        // Three rounds are enough to spread the news. With no peers there is nothing to wait for.
-        int rounds = turn.table.live() == 0 || view.neighbors != null ? 0 : 3;
-        turn.timers.set(new Timer.LeaveEnd(), turn.nowNanos + rounds * turn.settings.gossipIntervalNanos());
+        if (context.table.live() == 0) rounds = 0; // no peers to tell
+        context.timers.set(new Timer.LeaveEnd(), context.nowNanos + rounds * context.settings.gossipIntervalNanos());
     }
 
-    private void paused(long pauseNanos) {
-        turn.health.paused(pauseNanos);
-        prober.paused();
-        suspicions.paused(pauseNanos);
-        // After a long pause others may be about to declare this node failed. A newer incarnation stops them. A short
-        // pause can wait for an accusation, and a node that pauses often must not flood the cluster with incarnations.
-        long probe = turn.settings.probeIntervalNanos();
-        boolean renewed = turn.nowNanos - renewedNanos < RENEWAL_PERIODS * probe;
-        if (pauseNanos < DECIDING_PERIODS * probe || renewed || leaving || turn.health.isRestrained()) return;
-        renewedNanos = turn.nowNanos;
-        self.renew();
+    private void onPause(long pauseNanos) {
+        context.health.onPause(pauseNanos);
+        prober.onPause();
+        suspicions.onPause(pauseNanos);
+        // After a long pause, others may be about to declare this node failed; a new incarnation preempts that. After a
+        // short pause it can wait to be suspected, and a node that pauses often must not flood the cluster with
+        // incarnations.
+        long probe = context.settings.probeIntervalNanos();
+        boolean renewed = context.nowNanos - renewedNanos < MIN_RENEWAL_INTERVALS * probe;
+        if (pauseNanos < LONG_PAUSE_INTERVALS * probe || renewed || leaving || context.flapDamper.isQuarantined()) return;
+        renewedNanos = context.nowNanos;
+        self.incrementIncarnation();
     }
 
-    /** Updates waiting to be piggybacked on packets. */
+    /** Returns the updates that wait to be piggybacked. */
     public UpdateQueue queue() {
-        return turn.queue;
+        return context.queue;
     }
 
-    /** How often each update is sent at the present cluster size. */
+    /** Returns the retransmit limit of an update at the current cluster size. */
     public int transmissions() {
-        return turn.settings.transmissions(turn.table.live(), turn.queue.size());
+        return context.settings.transmissions(context.table.live(), context.queue.size());
     }
 
-    /** The node that already uses this node's name and so keeps it out of the cluster; null if there is none. */
+    /**
+     * Returns the member that already holds this node's name and so excludes it from the cluster; null if there is
+     * none.
+     */
     public @Nullable Member conflictingMember() {
-        return self.holder();
+        return self.conflicting();
     }
 
-    /** This node as others know it. */
+    /** Returns this node's own member record. */
     public Member self() {
-        return turn.self.member;
+        return context.self.member;
     }
 
-    /** Whether this node has never met another member although it was given seeds. */
+    /** Returns whether this node has seeds but has not yet reached another member. */
     public boolean isJoining() {
-        return seeds.isSeeking();
+        return seeds.isJoining();
     }
 
     /** Number of members that are alive or suspect. Includes this node until it has left. */
     public int liveMembers() {
-        return turn.table.live();
+        return context.table.live();
     }
 
-    /** All known members, this node included, in the order in which this node learned of them. */
+    /** Returns all known members, including this node, in table order. */
     public List<Member> members() {
-        List<Member> members = new ArrayList<>(turn.table.size());
-        for (int i = 0; i < turn.table.size(); i++) members.add(turn.table.member(i));
+        List<Member> members = new ArrayList<>(context.table.size());
+        for (int i = 0; i < context.table.size(); i++) members.add(context.table.member(i));
         return members;
     }
 
     /** The member with that name; null if it is unknown. */
     public @Nullable Member member(String name) {
-        return turn.table.member(name);
+        return context.table.member(name);
     }
 
-    /** Changes whenever the result of {@link #members} changes. */
+    /** Returns a counter that changes whenever the result of {@link #members} changes. */
     public long version() {
-        return view.version();
+        return memberList.version();
     }
 
-    /** Lifeguard's local health score; 0 is healthy. */
+    /** Returns Lifeguard's local health score; 0 is healthy. */
     public int localHealth() {
-        return turn.health.score();
+        return context.health.score();
     }
 
     /** A 32-bit digest of the member table without members that left. Nodes that agree have the same digest. */
     public int digest() {
-        return turn.table.digest();
+        return context.table.digest();
     }
 
     /**
-     * Combines the digest of other replicated state with the one in probes, so that comparing it needs no extra
+     * Sets the digest of other replicated state. It is folded into the digest in probes, so comparing it needs no extra
      * messages.
      */
     public void extraDigest(int digest) {
-        turn.extraDigest = digest;
+        context.extraDigest = digest;
     }
 
-    /** Whether this node knows some neighbours and not all members. */
+    /** Returns whether this node tracks a few neighbors instead of all members. */
     public boolean hasPartialView() {
-        return turn.settings.partialView();
+        return context.settings.partialView();
     }
 
-    /** The wall clock at {@code nowNanos}. */
+    /** Sets the wall clock as of {@code nowNanos}. */
     public void wallClock(long epochMillis, long nowNanos) {
-        turn.startMillis = epochMillis - nowNanos / 1_000_000;
+        context.startMillis = epochMillis - nowNanos / 1_000_000;
     }
 
-    /** Reserve addresses of a node with {@link MembershipSettings#partialView}; empty on other nodes. */
+    /** Returns the passive view of a node with {@link MembershipSettings#partialView}; empty on other nodes. */
     public List<Address> passiveView() {
-        return view.neighbors == null ? List.of() : view.neighbors.reserve();
+        return view.passiveView();
     }
 
     /**
-     * Draws up to {@code wanted} distinct live members other than this node, uniformly, and returns their addresses. A
-     * node with a partial view draws from its reserve, which samples the whole cluster.
+     * Returns the addresses of up to {@code limit} distinct live peers, sampled uniformly. With a partial view they
+     * come from the passive view, which is a sample of the whole cluster.
      */
-    public List<Address> samplePeers(int wanted, RandomGenerator random) {
+    public List<Address> samplePeers(int limit, RandomGenerator random) {
         List<Address> passiveView = new ArrayList<>(passiveView());
         if (!passiveView.isEmpty()) {
-            while (passiveView.size() > wanted) passiveView.remove(random.nextInt(passiveView.size()));
+            while (passiveView.size() > limit) passiveView.remove(random.nextInt(passiveView.size()));
             return passiveView;
         }
         List<Address> peers = new ArrayList<>();
-        for (Member member : turn.table.sample(wanted, turn.self, null, random)) peers.add(member.address());
+        for (Member member : context.table.sample(limit, context.self, null, random)) peers.add(member.address());
         return peers;
     }
 
     /**
-     * Prefers probe helpers with a short {@code detour} from now on. One helper per probe stays random.
+     * Makes indirect probes prefer relays with a short {@code detour}. One relay per probe stays random.
      *
-     * @param detour nanoseconds from this node to a helper, on to the probed member, and back; -1 if unknown
+     * @param detour estimated nanoseconds from this node via a relay to the target and back; -1 if unknown
      */
     public void preferRelays(ToLongBiFunction<Member, Member> detour) {
-        prober.prefer(detour);
+        prober.preferRelays(detour);
     }
 
     /** The evidence for a member's present status, oldest first; empty if the member is unknown. */
     public List<Evidence> why(String name) {
-        return view.why(name);
+        return memberList.why(name);
     }
 
-    /** How unlikely the member's present silence is; 0 while it owes this node no answer, and without phi accrual. */
+    /** Returns the member's suspicion level (phi); 0 if no probe is outstanding or phi accrual is off. */
     public double phi(String name) {
-        Entry entry = turn.table.entry(name);
-        return entry == null || entry.silence == null ? 0 : entry.silence.phi(turn.nowNanos);
+        MemberState state = context.table.state(name);
+        return state == null || state.phiAccrual == null ? 0 : state.phiAccrual.phi(context.nowNanos);
     }
 
     /** Whether this node is leaving. */

@@ -15,75 +15,76 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Message extends Encodable {
     @Override
     default Message visitFields(Fields f) {
-        return MessageFields.pass(this, f, UnaryOperator.identity());
+        return MessageCodec.visitFields(this, f, UnaryOperator.identity());
     }
 
     /** The type of this message on the wire, from 1. */
     default int type() {
-        return Fields.typeTagOf(this, MessageFields.EXAMPLES);
+        return Fields.typeTagOf(this, MessageCodec.PROTOTYPES);
     }
 
     /**
-     * Reads a message of this type.
+     * Decodes a message of this type.
      *
-     * @param onMember called for each member; may return another equal object
+     * @param onMember called for each decoded member; may return an equal, interned instance
      * @return null if this version does not know the type
      * @throws dev.grapevine.wire.MalformedPacketException if the bytes do not fit the type
      */
     static @Nullable Message decode(int type, ByteBuffer from, UnaryOperator<Member> onMember) {
-        if (type < 1 || type > MessageFields.EXAMPLES.size()) return null;
-        return MessageFields.pass(MessageFields.EXAMPLES.get(type - 1), Fields.reader(from), onMember);
+        if (type < 1 || type > MessageCodec.PROTOTYPES.size()) return null;
+        return MessageCodec.visitFields(MessageCodec.PROTOTYPES.get(type - 1), Fields.reader(from), onMember);
     }
 
     /**
      * Probes a member.
      *
-     * @param sequence of the probe, {@code 0..0xFFFF}; comes back in the answer
+     * @param sequence of the probe, {@code 0..0xFFFF}; echoed in the ack
      * @param target {@link Member#identityTag()} of the probed member; 0 for any
      * @param digest of the prober's state, 0 for none
      */
     record Ping(int sequence, int target, int digest) implements Message {}
 
     /**
-     * Answers a {@link Ping}, directly or through a relay.
+     * Acks a {@link Ping}, directly or through a relay.
      *
-     * @param digest of the answering node's state; 0 if it equals that of the ping, or if the answer is relayed
+     * @param digest of the responder's state; 0 if it equals the ping's, or if the ack is relayed
      */
     record Ack(int sequence, int digest) implements Message {}
 
     /** Asks a relay to probe {@code address} (SWIM's ping-req). */
     record PingRequest(int sequence, int target, Address address) implements Message {}
 
-    /** A relay reports that it works but has no answer yet (Lifeguard). */
+    /** A relay reports that it is reachable but has no ack from the target yet (Lifeguard). */
     record Nack(int sequence) implements Message {}
 
-    /** The sender could not reach this member and asks the receiver to probe it at once. */
+    /** The sender suspects this member and asks the receiver to probe it immediately. */
     record ConfirmRequest(String name, long generation, long incarnation) implements Message {}
 
-    /** Asks the node at the address {@code to} to let this one in; answered by {@link Announce}. */
+    /** Asks the node at {@code to} to admit the sender. The reply is an {@link Announce}. */
     record Join(Member self, Address to) implements Message {}
 
     /**
-     * Announces members that are new or back. The receiver passes the message on to members whose names hash into the
-     * range, each of which then covers a part of it. So every member receives it once, by {@link Announcements}. A
-     * newcomer that finds itself among the members is let in, and has the generation given there.
+     * Announces new or returned members. The receiver forwards it within its range of name hashes; see {@link
+     * MemberAnnouncer}. A joiner that finds itself in the list has been admitted, with the generation given there.
      *
-     * @param sequence comes back in an {@link Ack} if this came by stream, {@code 0..0xFFFF}
-     * @param from first {@link Member#hash} of the range; the range may wrap around the end of all hashes
+     * @param sequence echoed in an {@link Ack} if this came over TCP, {@code 0..0xFFFF}
+     * @param from first {@link Member#hash} of the range, which may wrap around
      * @param to last hash of the range
-     * @param kind why the members are announced
      * @param members the new or returned members
-     * @param others other live members if the receiver is a newcomer that needs a table; else empty
+     * @param others the other live members if the receiver is a joiner that needs the table; otherwise empty
      */
     record Announce(int sequence, long from, long to, Kind kind, List<Member> members, List<Member> others)
             implements Message {
-        /** The reason of an announcement, which decides who receives it. */
+        /** The reason for an announcement, which determines its audience. */
         public enum Kind {
-            /** They join as a group: everybody receives the news, and they receive a table too. */
+            /** They join as a group: all members get the announcement, and the joiners also get the table. */
             JOINED,
-            /** They came in one by one and have a table: everybody receives the news. */
+            /** They were admitted one by one and already have the table: all members get the announcement. */
             JOINED_SINGLY,
-            /** They had failed and answer again: they pass the news on among themselves, and the others do so too. */
+            /**
+             * They had failed and are reachable again: each side of the healed partition forwards it among its own
+             * members.
+             */
             RETURNED
         }
 
@@ -93,11 +94,11 @@ public sealed interface Message extends Encodable {
         }
     }
 
-    /** Asks to compare tables: one hash for each of {@code 2^bits} buckets of names. */
+    /** Starts anti-entropy, with one hash for each of {@code 2^bits} buckets of names. */
     record SyncRequest(int bits, int[] hashes) implements Message {}
 
     /**
-     * The members of a differing bucket within a range of name tags: for each its {@link Digests#nameTag} and the hash
+     * The members of a differing bucket within a range of name tags: for each its {@link TableDigest#nameTag} and the hash
      * of its version. A bucket of many members takes several summaries with adjacent ranges.
      *
      * @param bits of the request
@@ -107,35 +108,41 @@ public sealed interface Message extends Encodable {
      */
     record SyncSummary(int bits, int bucket, int low, int high, int[] nameTags, int[] versions) implements Message {}
 
-    /** Asks for the rows of these members. An empty list answers a request: the tables are equal. */
+    /**
+     * Requests the records of these members. An empty list is the reply to a {@link SyncRequest} when the tables are
+     * equal.
+     */
     record SyncPull(int[] nameTags) implements Message {}
 
-    /** The sender's row of one member, sent during a join or a comparison of tables. */
+    /** The sender's record of one member, sent during a join or anti-entropy. */
     record MemberRecord(Member member) implements Message {}
 
     /**
-     * The receiver has the name of another node. The one that has been in the cluster for longer keeps it.
+     * Another node uses the receiver's name. The one that has been in the cluster longer keeps it.
      *
      * @param other the other node
-     * @param ageMillis how long it has been in the cluster without a gap, as far as the sender knows
+     * @param ageMillis how long it has been continuously in the cluster, as far as the sender knows
      */
     record NameConflict(Member other, long ageMillis) implements Message {}
 
-    /** The address from which the receiver's packet arrived, if that differs from the address it announced. */
+    /** The source address of the receiver's packet, if it differs from the advertised one. */
     record ObservedAddress(Address address) implements Message {}
 
-    /** A HyParView message between nodes with partial views, with the sender's own row. */
+    /** A HyParView message between nodes with partial views, with the sender's own record. */
     record Overlay(Member self, HyParView.Message message) implements Message {}
 
-    /** News that is piggybacked on packets. The newest update about a member replaces older ones in every queue. */
+    /**
+     * A membership update that is piggybacked on packets. A newer update about a member replaces older ones in the
+     * queue.
+     */
     sealed interface Update extends Message {
         /** The name of the member that changed. */
         String name();
 
-        /** Number of members that passed the news on, {@code 0..255}; 255 means at least that many. */
+        /** Returns how often the update was forwarded; saturates at 255. */
         int hops();
 
-        /** The same update with one more hop. */
+        /** Returns a copy with one more hop. */
         default Update forwarded() {
             int nextHops = Math.min(255, hops() + 1);
             return switch (this) {
@@ -157,25 +164,25 @@ public sealed interface Message extends Encodable {
             }
         }
 
-        /** {@code accuser} could not reach the member. */
+        /** {@code reporter} could not reach the member. */
         record Suspect(String name, long generation, long incarnation, String reporter, int hops) implements Update {}
 
-        /** The suspicion ran out; {@code verdict} explains why. */
+        /** The suspicion timed out; {@code report} has the evidence. */
         record Failed(String name, long generation, long incarnation, FailureReport report, int hops)
                 implements Update {}
 
-        /** The member left on its own, or {@code by} removed it. */
+        /** The member left gracefully, or {@code by} forced it to leave. */
         record Left(String name, long generation, long incarnation, String by, int hops) implements Update {}
     }
 
     /**
-     * The reasons why a member was declared failed, for other nodes.
+     * The evidence that accompanies a failure declaration.
      *
-     * @param reporter the node whose suspicion ran out
-     * @param confirmers nodes that found the same independently, at most {@link #MAX_CONFIRMERS}
-     * @param probes the judge's own, at most {@link #MAX_PROBES}, oldest first
-     * @param localHealth the judge's score, {@code 0..255}
-     * @param silentMillis since the member last answered the judge; 0 if it never did
+     * @param reporter the node that declared the failure
+     * @param confirmers nodes that confirmed the suspicion independently, at most {@link #MAX_CONFIRMERS}
+     * @param probes the reporter's own, at most {@link #MAX_PROBES}, oldest first
+     * @param localHealth the reporter's score, {@code 0..255}
+     * @param silentMillis since the member last acked the reporter's probe; 0 if it never did
      */
     record FailureReport(
             String reporter, List<String> confirmers, List<Probe> probes, int localHealth, long silentMillis) {
@@ -185,7 +192,7 @@ public sealed interface Message extends Encodable {
         /** Most probes on the wire. */
         public static final int MAX_PROBES = 6;
 
-        /** One probe: its path, its result, and the time to that result in milliseconds. */
+        /** One probe and its result. */
         public record Probe(ProbeType type, ProbeResult result, long durationMillis) {}
 
         public FailureReport {

@@ -4,65 +4,65 @@ import dev.grapevine.membership.MembershipSettings;
 import java.util.Locale;
 
 /**
- * Judges a member's silence by the time that its earlier answers took (Hayashibara et al., "The φ accrual failure
- * detector", 2004). Phi is the negative decimal logarithm of the probability that an answer takes even longer.
+ * A phi accrual failure detector (Hayashibara et al., 2004) over one member's response times. Phi is -log10 of the
+ * probability that a response takes even longer than the current wait.
  *
- * <p>Answer times count as exponentially distributed, as in Cassandra. Here their mean follows from the mean of their
- * squares, in which a rare long pause weighs more. So after one pause of three seconds, this node waits out the next.
+ * <p>Response times are modeled as exponential, as in Cassandra. The mean is estimated from the mean square, which
+ * gives a rare long pause more weight: after one pause of three seconds, the detector tolerates the next.
  */
 final class PhiAccrual {
     private static final double LN_10 = Math.log(10);
-    private static final int MEMORY = 50; // answers after which the weight of one has fallen to a third
-    private static final int OUTAGE_PERIODS = 5; // probe periods; a longer silence was no slow answer
-    private static final int LEAST = 20; // the mean is at least this part of a probe period
+    private static final int WINDOW = 50; // EWMA: a sample's weight falls to a third after this many responses
+    private static final int OUTAGE_INTERVALS = 5; // a longer silence is an outage, not a slow response
+    private static final int MIN_MEAN_DIVISOR = 20; // the mean is at least the probe interval divided by this
 
     private final MembershipSettings settings;
-    private double meanSquare; // of the answer times, in square nanoseconds
-    private long askedNanos = -1; // when this node sent the first probe without an answer; -1 if there is none
+    private double meanSquare; // of the response times, in ns²
+    private long probedNanos = -1; // when the oldest unacked probe was sent; -1 if there is none
 
     PhiAccrual(MembershipSettings settings) {
         this.settings = settings;
     }
 
-    /** This node sends a probe. */
-    void asked(long nowNanos) {
-        if (askedNanos < 0) askedNanos = nowNanos;
+    /** Records that a probe was sent. */
+    void onProbe(long nowNanos) {
+        if (probedNanos < 0) probedNanos = nowNanos;
     }
 
-    /** The member answered a probe or a suspicion. */
-    void answered(long nowNanos) {
-        double took = nowNanos - askedNanos;
-        if (askedNanos >= 0 && took <= OUTAGE_PERIODS * settings.probeIntervalNanos())
-            meanSquare += (took * took - meanSquare) / MEMORY;
-        askedNanos = -1;
+    /** Records an ack or a refutation. */
+    void onResponse(long nowNanos) {
+        double elapsed = nowNanos - probedNanos;
+        if (probedNanos >= 0 && elapsed <= OUTAGE_INTERVALS * settings.probeIntervalNanos())
+            meanSquare += (elapsed * elapsed - meanSquare) / WINDOW;
+        probedNanos = -1;
     }
 
-    /** This process lost time, so the silence counts from now on. */
-    void paused(long nowNanos) {
-        if (askedNanos >= 0) askedNanos = nowNanos;
+    /** Restarts the current wait after a local pause. */
+    void onPause(long nowNanos) {
+        if (probedNanos >= 0) probedNanos = nowNanos;
     }
 
-    /** 0 while the member owes no answer. */
+    /** Returns phi; 0 if no probe is outstanding. */
     double phi(long nowNanos) {
-        return askedNanos < 0 ? 0 : (nowNanos - askedNanos) / meanNanos() / LN_10;
+        return probedNanos < 0 ? 0 : (nowNanos - probedNanos) / meanNanos() / LN_10;
     }
 
-    /** The silence at which phi reaches the threshold. */
-    long patienceNanos() {
+    /** Returns the wait at which phi reaches the threshold. */
+    long timeoutNanos() {
         return (long) (settings.phiThreshold() * LN_10 * meanNanos());
     }
 
-    /** A sentence for people. */
+    /** Returns a human-readable description. */
     String describe(long nowNanos) {
         return String.format(
                 Locale.ROOT,
-                "phi is %.1f: no answer for %d ms, and %d ms are usual",
+                "phi is %.1f: no ack for %d ms (mean %d ms)",
                 phi(nowNanos),
-                (nowNanos - askedNanos) / 1_000_000,
+                (nowNanos - probedNanos) / 1_000_000,
                 (long) meanNanos() / 1_000_000);
     }
 
     private double meanNanos() {
-        return Math.max(settings.probeIntervalNanos() / (double) LEAST, Math.sqrt(meanSquare / 2));
+        return Math.max(settings.probeIntervalNanos() / (double) MIN_MEAN_DIVISOR, Math.sqrt(meanSquare / 2));
     }
 }

@@ -22,159 +22,165 @@ import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes members: first by datagram; without an answer in time, through k relays and by stream at once (SWIM §3,
- * Lifeguard). Also relays probes for other nodes, and probes a member at once when another node accuses it.
+ * Probes members over UDP and, on timeout, through k relays and over TCP in parallel (SWIM §3, Lifeguard). Also relays
+ * indirect probes for other nodes, and probes a member immediately when another node asks for confirmation.
  */
 final class Prober {
-    /** Why a probe is made. This decides what a failed probe means. */
+    /** Why a probe is sent, which determines what its failure means. */
     enum Purpose {
-        /** The regular round robin. On failure this node accuses the member. */
+        /** The regular round robin. Failure starts a suspicion. */
         ROUTINE,
-        /** Another node accused the member. On failure this node confirms. */
+        /** Another node suspects the member. Failure confirms the suspicion. */
         CONFIRM,
-        /** The verdict on a suspect was postponed. On failure the member is declared failed. */
-        VERIFY,
+        /** The last check of a suspect whose failure declaration was deferred. Failure declares it failed. */
+        FINAL_CHECK,
         /**
-         * Another node's table lists the member as suspect or failed. On failure this node accuses it; an answer
-         * refutes the claim.
+         * Another node's table lists the member as suspect or failed. Failure starts a suspicion; otherwise the member
+         * refutes.
          */
-        DOUBT,
-        /** The member had failed. Only an answer matters. */
-        REVIVE,
-        /** The same for a member that is alive in another node's table, together with many others. */
-        RETURN,
-        /** Another process claims the member's name. An answer keeps that process out. */
-        NAME
+        CHECK_CLAIM,
+        /** The member has failed and may be back. Only an ack matters. */
+        RECONNECT,
+        /** Like {@link #RECONNECT}, for one of many members that another node's table lists as alive. */
+        BULK_RECONNECT,
+        /** Another process claims the member's name. An ack keeps that process out. */
+        NAME_CONFLICT
     }
 
     private static final class Probe {
         final int sequence;
-        final Entry entry;
+        final MemberState state;
         final Member target;
         final Purpose purpose;
         final long startedNanos;
-        final Consumer<Boolean> whenDone;
+        final Consumer<Boolean> callback;
         final List<Observation> observations = new ArrayList<>(); // empty for most probes
         /** The relays by address, with their names. */
         Map<Address, String> relays = Map.of();
         /** When the relays were asked; until then, when the probe was sent. */
         long requestedNanos;
 
-        int digest; // that of the last ping
-        boolean restarted; // its present timeout, after a pause of this process
-        boolean directOver;
-        boolean streamOver;
-        boolean streamAsked;
-        boolean streamAccepted;
+        int digest; // sent in the last ping
+        boolean restarted; // whether the current timeout was restarted after a local pause
+        boolean udpTimedOut;
+        boolean tcpFailed;
+        boolean tcpStarted;
+        boolean tcpAccepted;
         boolean refused;
         // Relays that sent a nack. A set, because the network may deliver a nack twice.
         Set<Address> nacked = Set.of(); // only looked up and counted, never iterated
 
-        Probe(int sequence, Entry entry, Purpose purpose, long startedNanos, Consumer<Boolean> whenDone) {
+        Probe(int sequence, MemberState state, Purpose purpose, long startedNanos, Consumer<Boolean> callback) {
             this.sequence = sequence;
-            this.entry = entry;
-            this.target = entry.member;
+            this.state = state;
+            this.target = state.member;
             this.purpose = purpose;
             this.startedNanos = startedNanos;
-            this.whenDone = whenDone;
+            this.callback = callback;
             this.requestedNanos = startedNanos;
         }
     }
 
-    /** A probe made for another node. */
-    private record Relay(Route requester, int theirSequence, Address target, long endNanos) {}
+    /** An indirect probe on behalf of another node. */
+    private record Relay(Route requester, int requesterSequence, Address target, long endNanos) {}
 
     private static final int MAX_RELAYS = 256;
-    private static final int MAX_PROBES = 1_024; // limit for probes after a table difference
+    private static final int MAX_PROBES = 1_024; // limits the probes that anti-entropy triggers
     private static final int SEQUENCES = 1 << 14; // two bytes as a varint
-    private static final int DRAWN_PER_HELPER = 3;
-    private static final int DETOURS_REPORTED =
+    private static final int CANDIDATES_PER_RELAY = 3;
+    private static final int FALLBACK_ACK_THRESHOLD =
             5; // at 10 % loss, chance alone produces this streak once in 4000 probes
 
-    private final Turn turn;
-    private final Suspicions suspicions;
-    private final RoundTrip roundTrip = new RoundTrip();
+    private final MembershipContext context;
+    private final SuspicionTracker suspicions;
+    private final RttEstimator rtt = new RttEstimator();
     private final Map<Integer, Probe> probes = new LinkedHashMap<>();
     private final Map<Integer, Relay> relays = new LinkedHashMap<>();
     private int sequence;
     private ToLongBiFunction<Member, Member> detour = (relay, target) -> -1;
 
-    Prober(Turn turn, Suspicions suspicions) {
-        this.turn = turn;
+    Prober(MembershipContext context, SuspicionTracker suspicions) {
+        this.context = context;
         this.suspicions = suspicions;
-        this.sequence = turn.random.nextInt(SEQUENCES);
+    }
+
+    /** Picks a random initial sequence number. */
+    void start() {
+        sequence = context.random.nextInt(SEQUENCES);
     }
 
     /** Prefers relays with a short {@code detour} from now on. */
-    void prefer(ToLongBiFunction<Member, Member> detour) {
+    void preferRelays(ToLongBiFunction<Member, Member> detour) {
         this.detour = detour;
     }
 
     // ---- probing ----
 
     /** Probes a member, unless a probe for that purpose runs already. Returns whether it began. */
-    boolean probe(Entry entry, Purpose purpose) {
-        return probe(entry, purpose, answered -> {});
+    boolean probe(MemberState state, Purpose purpose) {
+        return probe(state, purpose, acked -> {});
     }
 
-    /** The same. {@code whenDone} is called with whether the member answered, unless this node doubts its own health. */
-    boolean probe(Entry entry, Purpose purpose, Consumer<Boolean> whenDone) {
-        // A final probe always begins anew: an earlier one may concern an older incarnation and then decides nothing.
-        if (purpose != Purpose.VERIFY)
+    /** Probes a member. {@code callback} is told whether it acked, unless the result is inconclusive. */
+    boolean probe(MemberState state, Purpose purpose, Consumer<Boolean> callback) {
+        // A final check always starts afresh: an earlier one may be for an older incarnation and so decide nothing.
+        if (purpose != Purpose.FINAL_CHECK)
             for (Probe running : probes.values())
-                if (running.entry == entry && running.purpose == purpose) return false;
-        if (purpose == Purpose.RETURN && probes.size() >= MAX_PROBES) return false;
-        Probe probe = new Probe(nextSequence(), entry, purpose, turn.nowNanos, whenDone);
+                if (running.state == state && running.purpose == purpose) return false;
+        if (purpose == Purpose.BULK_RECONNECT && probes.size() >= MAX_PROBES) return false;
+        Probe probe = new Probe(nextSequence(), state, purpose, context.nowNanos, callback);
         probes.put(probe.sequence, probe);
-        Member target = entry.member;
-        if (turn.settings.phiThreshold() > 0) {
-            if (entry.silence == null) entry.silence = new PhiAccrual(turn.settings);
-            entry.silence.asked(turn.nowNanos);
+        Member target = state.member;
+        if (context.settings.phiThreshold() > 0) {
+            if (state.phiAccrual == null) state.phiAccrual = new PhiAccrual(context.settings);
+            state.phiAccrual.onProbe(context.nowNanos);
         }
-        turn.send(target.address(), ping(probe));
-        // Lifeguard's buddy system: the accused member gets the accusation with the probe and can refute it in its
-        // answer.
-        if (target.status() == Status.FAILED) turn.send(target.address(), new Message.MemberRecord(target));
-        else if (target.status() == Status.SUSPECT) turn.send(target.address(), turn.accusation(target));
-        long timeout = timeout(entry);
-        turn.timers.set(new Timer.ProbeTimeout(probe.sequence), turn.nowNanos + timeout);
-        if (usesStreamAtOnce(purpose)) probeByStream(probe, timeout + patience(entry, timeout));
+        context.send(target.address(), ping(probe));
+        // Lifeguard's buddy system: the probe carries the suspicion, so that the member can refute it with its ack.
+        if (target.status() == Status.FAILED) context.send(target.address(), new Message.MemberRecord(target));
+        else if (target.status() == Status.SUSPECT) context.send(target.address(), context.suspicionOf(target));
+        long timeout = timeout(state);
+        context.timers.set(new Timer.ProbeTimeout(probe.sequence), context.nowNanos + timeout);
+        if (usesTcpImmediately(purpose)) probeOverTcp(probe, timeout + fallbackTimeout(state, timeout));
         return true;
     }
 
-    /** Probes a member that another node lists as suspect or failed, and sends the member that claim to refute. */
-    void doubt(Entry entry, Member claim) {
-        if (probe(entry, Purpose.DOUBT))
-            turn.send(
-                    entry.member.address(),
-                    new Message.MemberRecord(entry.member.withStatus(claim.status(), claim.incarnation())));
+    /** Probes a member that another node lists as suspect or failed, and sends it that record to refute. */
+    void checkClaim(MemberState state, Member claim) {
+        if (probe(state, Purpose.CHECK_CLAIM))
+            context.send(
+                    state.member.address(),
+                    new Message.MemberRecord(state.member.withStatus(claim.status(), claim.incarnation())));
     }
 
-    private static boolean isForReturn(Purpose purpose) {
-        return purpose == Purpose.REVIVE || purpose == Purpose.RETURN;
+    private static boolean isReconnect(Purpose purpose) {
+        return purpose == Purpose.RECONNECT || purpose == Purpose.BULK_RECONNECT;
     }
 
-    private static boolean usesStreamAtOnce(Purpose purpose) {
-        return purpose == Purpose.CONFIRM || purpose == Purpose.NAME;
+    private static boolean usesTcpImmediately(Purpose purpose) {
+        return purpose == Purpose.CONFIRM || purpose == Purpose.NAME_CONFLICT;
     }
 
     private Message.Ping ping(Probe probe) {
-        // After a table difference we probe hundreds of members at once. If each of them compared its table with ours,
-        // a healed partition would make everybody send everything to everybody.
-        boolean crowd = probe.purpose == Purpose.RETURN || probe.purpose == Purpose.DOUBT;
-        probe.digest = crowd ? 0 : turn.digest();
+        // Anti-entropy can trigger hundreds of probes at once. If each carried a digest, a healed partition would cause
+        // all-to-all table comparisons.
+        boolean bulk = probe.purpose == Purpose.BULK_RECONNECT || probe.purpose == Purpose.CHECK_CLAIM;
+        probe.digest = bulk ? 0 : context.digest();
         return new Message.Ping(probe.sequence, probe.target.identityTag(), probe.digest);
     }
 
-    private long timeout(Entry entry) {
-        return turn.health.stretch(roundTrip.timeoutNanos(
-                entry.rttMicros * 1000L, turn.settings.minProbeTimeoutNanos(), turn.settings.maxProbeTimeoutNanos()));
+    private long timeout(MemberState state) {
+        return context.health.scale(rtt.timeoutNanos(
+                state.rttMicros * 1000L, context.settings.minProbeTimeoutNanos(), context.settings.maxProbeTimeoutNanos()));
     }
 
-    /** How long the other paths have after {@code timeout} for the direct one: a busy member answers late. */
-    private long patience(Entry entry, long timeout) {
-        long usual = entry.silence == null ? turn.settings.probeIntervalNanos() / 2 : entry.silence.patienceNanos();
-        return Math.max(2 * timeout, turn.health.stretch(usual));
+    /**
+     * Returns how long the indirect and TCP probes get after the direct probe's {@code timeout}: an overloaded member
+     * acks late.
+     */
+    private long fallbackTimeout(MemberState state, long timeout) {
+        long base = state.phiAccrual == null ? context.settings.probeIntervalNanos() / 2 : state.phiAccrual.timeoutNanos();
+        return Math.max(2 * timeout, context.health.scale(base));
     }
 
     private int nextSequence() {
@@ -183,78 +189,78 @@ final class Prober {
         return sequence;
     }
 
-    /** The direct answer is late, so this tries the other paths. If they are late too, the probe ends. */
+    /** Handles a probe timeout. The first one starts the indirect and TCP probes; the second one fails the probe. */
     void timeout(int sequence) {
         Probe probe = probes.get(sequence);
         if (probe == null) return;
-        if (probe.directOver) {
-            end(probe);
+        if (probe.udpTimedOut) {
+            fail(probe);
             return;
         }
-        probe.directOver = true;
+        probe.udpTimedOut = true;
         probe.restarted = false;
         observe(probe, ProbeType.UDP, "", ProbeResult.TIMEOUT);
-        long timeout = timeout(probe.entry);
-        if (isForReturn(probe.purpose)) {
-            end(probe);
+        long timeout = timeout(probe.state);
+        if (isReconnect(probe.purpose)) {
+            fail(probe);
             return;
         }
-        if (!usesStreamAtOnce(probe.purpose)) {
-            probe.requestedNanos = turn.nowNanos;
+        if (!usesTcpImmediately(probe.purpose)) {
+            probe.requestedNanos = context.nowNanos;
             probe.relays = new LinkedHashMap<>();
             probe.nacked = new HashSet<>();
             Message request = new Message.PingRequest(sequence, probe.target.identityTag(), probe.target.address());
-            for (Member relay : helpers(probe)) {
+            for (Member relay : chooseRelays(probe)) {
                 probe.relays.put(relay.address(), relay.name());
-                turn.send(relay.address(), request);
+                context.send(relay.address(), request);
             }
-            probeByStream(probe, patience(probe.entry, timeout));
+            probeOverTcp(probe, fallbackTimeout(probe.state, timeout));
         }
-        turn.timers.set(new Timer.ProbeTimeout(sequence), turn.nowNanos + patience(probe.entry, timeout));
-        endIfHopeless(probe);
+        context.timers.set(new Timer.ProbeTimeout(sequence), context.nowNanos + fallbackTimeout(probe.state, timeout));
+        failIfExhausted(probe);
     }
 
     /**
-     * Of some random members, those with the shortest detour. The first one stays random, since near helpers may share
-     * our network trouble or the target's.
+     * Picks the relays with the shortest detour from a random sample. The first stays random, because nearby relays may
+     * share our network problem or the target's.
      */
-    private List<Member> helpers(Probe probe) {
-        int wanted = turn.settings.indirectProbes();
-        List<Member> drawn = turn.table.sample(DRAWN_PER_HELPER * wanted, turn.self, probe.entry, turn.random);
-        int count = Math.min(wanted, drawn.size());
+    private List<Member> chooseRelays(Probe probe) {
+        int limit = context.settings.indirectProbes();
+        List<Member> candidates = context.table.sample(CANDIDATES_PER_RELAY * limit, context.self, probe.state, context.random);
+        int count = Math.min(limit, candidates.size());
         // Unsigned, so that an unknown detour counts as the longest.
         Comparator<Member> byDetour =
                 Comparator.comparing(relay -> detour.applyAsLong(relay, probe.target), Long::compareUnsigned);
-        for (int place = 1; place < count; place++) {
-            Member nearest = Collections.min(drawn.subList(place, drawn.size()), byDetour);
-            Collections.swap(drawn, place, drawn.indexOf(nearest));
+        for (int index = 1; index < count; index++) {
+            Member nearest = Collections.min(candidates.subList(index, candidates.size()), byDetour);
+            Collections.swap(candidates, index, candidates.indexOf(nearest));
         }
-        return drawn.subList(0, count);
+        return candidates.subList(0, count);
     }
 
-    private void probeByStream(Probe probe, long timeoutNanos) {
-        probe.streamAsked = true;
-        turn.effects.add(
+    private void probeOverTcp(Probe probe, long timeoutNanos) {
+        probe.tcpStarted = true;
+        context.effects.add(
                 new Membership.Effect.SendByStream(probe.target.address(), probe.sequence, ping(probe), timeoutNanos));
     }
 
-    void streamAccepted(int sequence) {
+    void onStreamAccepted(int sequence) {
         Probe probe = probes.get(sequence);
-        if (probe != null) probe.streamAccepted = true;
+        if (probe != null) probe.tcpAccepted = true;
     }
 
-    void streamFailed(int sequence, CloseReason reason) {
+    void onStreamFailed(int sequence, CloseReason reason) {
         Probe probe = probes.get(sequence);
-        if (probe == null || probe.streamOver) return;
-        probe.streamOver = true;
+        if (probe == null || probe.tcpFailed) return;
+        probe.tcpFailed = true;
         probe.refused |= reason == CloseReason.REFUSED;
-        observe(probe, ProbeType.TCP, "", outcome(reason));
-        // The host reports that nothing listens on that port. A restarted process then gets its old name at once.
-        if (probe.refused && probe.purpose == Purpose.NAME) end(probe);
-        else endIfHopeless(probe);
+        observe(probe, ProbeType.TCP, "", toResult(reason));
+        // Nothing listens on that port, so a restarted process can take over its name immediately.
+        if (probe.refused && probe.purpose == Purpose.NAME_CONFLICT) fail(probe);
+        else failIfExhausted(probe);
     }
 
-    private static ProbeResult outcome(CloseReason reason) {
+    private static ProbeResult toResult(CloseReason reason) {
         return switch (reason) {
             case REFUSED -> ProbeResult.REFUSED;
             case UNREACHABLE -> ProbeResult.UNREACHABLE;
@@ -263,118 +269,118 @@ final class Prober {
         };
     }
 
-    private void observe(Probe probe, ProbeType path, String relay, ProbeResult outcome) {
+    private void observe(Probe probe, ProbeType type, String relay, ProbeResult result) {
         probe.observations.add(new Observation(
-                turn.selfName(), path, relay, outcome, probe.startedNanos, turn.nowNanos - probe.startedNanos));
+                context.selfName(), type, relay, result, probe.startedNanos, context.nowNanos - probe.startedNanos));
     }
 
     // Ends the probe early once every path has failed.
-    private void endIfHopeless(Probe probe) {
-        if (probe.directOver && probe.streamOver && probe.nacked.size() == probe.relays.size()) end(probe);
+    private void failIfExhausted(Probe probe) {
+        if (probe.udpTimedOut && probe.tcpFailed && probe.nacked.size() == probe.relays.size()) fail(probe);
     }
 
-    private void end(Probe probe) {
+    private void fail(Probe probe) {
         probes.remove(probe.sequence);
-        turn.timers.cancel(new Timer.ProbeTimeout(probe.sequence));
-        if (probe.streamAsked && !probe.streamOver)
-            observe(probe, ProbeType.TCP, "", probe.streamAccepted ? ProbeResult.BUSY : ProbeResult.TIMEOUT);
-        Entry entry = probe.entry;
-        int missed = probe.relays.isEmpty() ? 1 : probe.relays.size() - probe.nacked.size();
-        turn.health.unanswered(probe.purpose == Purpose.ROUTINE, missed, probe.refused);
+        context.timers.cancel(new Timer.ProbeTimeout(probe.sequence));
+        if (probe.tcpStarted && !probe.tcpFailed)
+            observe(probe, ProbeType.TCP, "", probe.tcpAccepted ? ProbeResult.BUSY : ProbeResult.TIMEOUT);
+        MemberState state = probe.state;
+        int missingNacks = probe.relays.isEmpty() ? 1 : probe.relays.size() - probe.nacked.size();
+        context.health.onProbeFailed(probe.purpose == Purpose.ROUTINE, missingNacks, probe.refused);
         if (!probe.refused && (!probe.nacked.isEmpty() || probe.purpose == Purpose.CONFIRM))
-            turn.health.missedTogether(probe.target.name());
-        // A failed member may well be gone, so a short silence after its probe casts no doubt on this node.
-        if (isForReturn(probe.purpose)) return;
-        boolean deaf = !probe.refused && !turn.health.mayAccuse(probe.requestedNanos);
-        if (deaf) turn.health.troubled();
+            context.flapDamper.onConfirmedUnreachable(probe.target.name());
+        // A failed member is expected to be silent, so that says nothing about this node's health.
+        if (isReconnect(probe.purpose)) return;
+        boolean inconclusive = !probe.refused && !context.health.maySuspect(probe.requestedNanos);
+        if (inconclusive) context.health.markDegraded();
         // The member refuted, moved or restarted meanwhile, so this probe proves nothing about its present state.
-        if (entry.row < 0
-                || entry.member.generation() != probe.target.generation()
-                || entry.member.incarnation() != probe.target.incarnation()
-                || !entry.member.isLive()) return;
-        if (deaf) {
-            // Not even a relay answered, so the fault is more likely ours.
-            if (probe.purpose == Purpose.VERIFY) suspicions.postpone(entry);
+        if (state.row < 0
+                || state.member.generation() != probe.target.generation()
+                || state.member.incarnation() != probe.target.incarnation()
+                || !state.member.isLive()) return;
+        if (inconclusive) {
+            // Not even a relay replied, so the problem is more likely local.
+            if (probe.purpose == Purpose.FINAL_CHECK) suspicions.postpone(state);
             return;
         }
         switch (probe.purpose) {
-            case ROUTINE, DOUBT, CONFIRM -> suspicions.accuse(entry, probe.observations);
-            case VERIFY -> suspicions.verified(entry, probe.observations);
-            case NAME, REVIVE, RETURN -> {}
+            case ROUTINE, CHECK_CLAIM, CONFIRM -> context.view().onProbeFailed(state, probe.observations);
+            case FINAL_CHECK -> suspicions.onFinalProbeFailed(state, probe.observations);
+            case NAME_CONFLICT, RECONNECT, BULK_RECONNECT -> {}
         }
-        probe.whenDone.accept(false);
+        probe.callback.accept(false);
     }
 
     /**
-     * This process lost time, so running timeouts start again. Each does so only once, or a starved process would never
+     * Restarts the running timeouts after a local pause. Each restarts only once, or a starved process would never
      * decide.
      */
-    void paused() {
+    void onPause() {
         for (Probe probe : probes.values()) {
-            if (probe.entry.silence != null) probe.entry.silence.paused(turn.nowNanos);
+            if (probe.state.phiAccrual != null) probe.state.phiAccrual.onPause(context.nowNanos);
             if (!probe.restarted)
-                turn.timers.set(new Timer.ProbeTimeout(probe.sequence), turn.nowNanos + timeout(probe.entry));
+                context.timers.set(new Timer.ProbeTimeout(probe.sequence), context.nowNanos + timeout(probe.state));
             probe.restarted = true;
         }
     }
 
-    // ---- answers ----
+    // ---- acks ----
 
-    void onAck(Message.Ack ack, Route from, Sync sync) {
+    void onAck(Message.Ack ack, Route from, AntiEntropy antiEntropy) {
         Relay relay = relays.get(ack.sequence());
         if (relay != null && relay.target().equals(from.address())) {
             relays.remove(ack.sequence());
-            turn.timers.cancel(new Timer.RelayNack(ack.sequence()));
-            turn.send(relay.requester(), new Message.Ack(relay.theirSequence(), 0));
+            context.timers.cancel(new Timer.RelayNack(ack.sequence()));
+            context.send(relay.requester(), new Message.Ack(relay.requesterSequence(), 0));
             return;
         }
         Probe probe = probes.get(ack.sequence());
         if (probe == null) return;
-        ProbeType path = path(probe, from);
-        if (path == null) return;
+        ProbeType type = ackType(probe, from);
+        if (type == null) return;
         probes.remove(ack.sequence());
-        turn.timers.cancel(new Timer.ProbeTimeout(ack.sequence()));
-        Entry entry = probe.entry;
-        entry.answeredNanos = turn.nowNanos;
-        if (entry.silence != null) entry.silence.answered(turn.nowNanos);
-        turn.health.answered(probe.purpose == Purpose.ROUTINE, path == ProbeType.UDP);
-        // The member is alive; its refutation is on the way or lost. Check the suspicion again later, or it would never
+        context.timers.cancel(new Timer.ProbeTimeout(ack.sequence()));
+        MemberState state = probe.state;
+        state.ackedNanos = context.nowNanos;
+        if (state.phiAccrual != null) state.phiAccrual.onResponse(context.nowNanos);
+        context.health.onProbeAcked(probe.purpose == Purpose.ROUTINE, type == ProbeType.UDP);
+        // The member is alive, and its refutation is in flight or lost. Check again later, or the suspicion would never
         // end.
-        if (probe.purpose == Purpose.VERIFY && entry.suspicion != null) suspicions.postpone(entry);
-        if (path == ProbeType.UDP) {
-            roundTrip.measured(turn.nowNanos - probe.startedNanos);
-            entry.rttMicros = RoundTrip.smooth(entry.rttMicros, turn.nowNanos - probe.startedNanos);
-            turn.effects.add(new Membership.Effect.RttMeasured(entry.member, turn.nowNanos - probe.startedNanos));
+        if (probe.purpose == Purpose.FINAL_CHECK && state.suspicion != null) suspicions.postpone(state);
+        if (type == ProbeType.UDP) {
+            rtt.addSample(context.nowNanos - probe.startedNanos);
+            state.rttMicros = RttEstimator.smooth(state.rttMicros, context.nowNanos - probe.startedNanos);
+            context.effects.add(new Membership.Effect.RttMeasured(state.member, context.nowNanos - probe.startedNanos));
         }
-        watchPaths(probe, path);
-        probe.whenDone.accept(true);
-        if (path != ProbeType.INDIRECT) sync.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
+        trackFallbacks(probe, type);
+        probe.callback.accept(true);
+        if (type != ProbeType.INDIRECT) antiEntropy.onDigest(from, ack.digest() == 0 ? probe.digest : ack.digest());
     }
 
-    private static @Nullable ProbeType path(Probe probe, Route from) {
-        if (from.isStream()) return probe.streamAsked ? ProbeType.TCP : null;
+    private static @Nullable ProbeType ackType(Probe probe, Route from) {
+        if (from.isStream()) return probe.tcpStarted ? ProbeType.TCP : null;
         if (from.address().equals(probe.target.address())) return ProbeType.UDP;
         return probe.relays.containsKey(from.address()) ? ProbeType.INDIRECT : null;
     }
 
-    // A member that repeatedly answers on other paths but not by datagram is alive. The network between us is broken.
-    private void watchPaths(Probe probe, ProbeType answered) {
-        Entry entry = probe.entry;
-        if (answered == ProbeType.UDP) {
-            if (entry.detours >= DETOURS_REPORTED) publishPath(probe, answered, true);
-            entry.detours = 0;
-        } else if (probe.directOver && entry.detours < DETOURS_REPORTED) {
-            entry.detours++;
-            if (entry.detours == DETOURS_REPORTED) publishPath(probe, answered, false);
+    // Reports a member that repeatedly acks only indirectly or over TCP: it is alive, but UDP between us is broken.
+    private void trackFallbacks(Probe probe, ProbeType type) {
+        MemberState state = probe.state;
+        if (type == ProbeType.UDP) {
+            if (state.fallbackAcks >= FALLBACK_ACK_THRESHOLD) publishPathBroken(probe, type, true);
+            state.fallbackAcks = 0;
+        } else if (probe.udpTimedOut && state.fallbackAcks < FALLBACK_ACK_THRESHOLD) {
+            state.fallbackAcks++;
+            if (state.fallbackAcks == FALLBACK_ACK_THRESHOLD) publishPathBroken(probe, type, false);
         }
     }
 
-    private void publishPath(Probe probe, ProbeType answered, boolean restored) {
-        observe(probe, answered, "", ProbeResult.ACK);
-        String note = restored ? "datagrams get through again" : "datagrams are not answered, other paths are";
-        Evidence evidence = suspicions.evidence(probe.entry, probe.observations, note);
-        probe.entry.remember(evidence);
-        turn.publish(new MembershipEvent.PathBroken(probe.entry.member, ProbeType.UDP, restored, evidence));
+    private void publishPathBroken(Probe probe, ProbeType type, boolean restored) {
+        observe(probe, type, "", ProbeResult.ACK);
+        String reason = restored ? "direct UDP probes succeed again" : "direct UDP probes fail, but indirect or TCP probes succeed";
+        Evidence evidence = suspicions.evidence(probe.state, probe.observations, reason);
+        probe.state.addEvidence(evidence);
+        context.publish(new MembershipEvent.PathBroken(probe.state.member, ProbeType.UDP, restored, evidence));
     }
 
     void onNack(Message.Nack nack, Route from) {
@@ -383,61 +389,61 @@ final class Prober {
         if (probe == null || relay == null) return;
         if (!probe.nacked.add(from.address())) return;
         observe(probe, ProbeType.INDIRECT, relay, ProbeResult.NACK);
-        // Relays send a nack early on purpose. While some have not, the target may still answer through them.
-        endIfHopeless(probe);
+        // Relays nack early on purpose. Until all have, an ack may still arrive through the others.
+        failIfExhausted(probe);
     }
 
     // ---- probed by others ----
 
-    void onPing(Message.Ping ping, Route from, boolean leaving, Sync sync) {
+    void onPing(Message.Ping ping, Route from, boolean leaving, AntiEntropy antiEntropy) {
         if (leaving) return;
-        Member self = turn.self.member;
+        Member self = context.self.member;
         if (ping.target() != 0 && ping.target() != self.identityTag()) {
-            // The ping was meant for an earlier process at this address. Send the identity of the present one.
-            turn.send(from, new Message.MemberRecord(self));
+            // The ping was meant for an earlier process at this address. Reply with the current identity.
+            context.send(from, new Message.MemberRecord(self));
             return;
         }
-        int digest = turn.digest();
-        turn.send(from, new Message.Ack(ping.sequence(), digest == ping.digest() ? 0 : digest));
-        if (ping.digest() != 0) sync.onDigest(from, ping.digest());
+        int digest = context.digest();
+        context.send(from, new Message.Ack(ping.sequence(), digest == ping.digest() ? 0 : digest));
+        if (ping.digest() != 0) antiEntropy.onDigest(from, ping.digest());
     }
 
     void onPingRequest(Message.PingRequest request, Route from) {
-        relays.values().removeIf(relay -> relay.endNanos() < turn.nowNanos);
-        if (relays.size() >= MAX_RELAYS || request.address().equals(turn.self.member.address())) return;
-        int ours = nextSequence();
+        relays.values().removeIf(relay -> relay.endNanos() < context.nowNanos);
+        if (relays.size() >= MAX_RELAYS || request.address().equals(context.self.member.address())) return;
+        int relaySequence = nextSequence();
         long timeout =
-                roundTrip.timeoutNanos(0, turn.settings.minProbeTimeoutNanos(), turn.settings.maxProbeTimeoutNanos());
+                rtt.timeoutNanos(0, context.settings.minProbeTimeoutNanos(), context.settings.maxProbeTimeoutNanos());
         relays.put(
-                ours,
+                relaySequence,
                 new Relay(
                         from,
                         request.sequence(),
                         request.address(),
-                        turn.nowNanos + turn.settings.probeIntervalNanos()));
-        turn.send(request.address(), new Message.Ping(ours, request.target(), 0));
-        turn.timers.set(new Timer.RelayNack(ours), turn.nowNanos + timeout * 4 / 5);
+                        context.nowNanos + context.settings.probeIntervalNanos()));
+        context.send(request.address(), new Message.Ping(relaySequence, request.target(), 0));
+        context.timers.set(new Timer.RelayNack(relaySequence), context.nowNanos + timeout * 4 / 5);
     }
 
-    void relayNack(int sequence) {
+    void onRelayTimeout(int sequence) {
         Relay relay = relays.get(sequence);
-        if (relay != null) turn.send(relay.requester(), new Message.Nack(relay.theirSequence()));
+        if (relay != null) context.send(relay.requester(), new Message.Nack(relay.requesterSequence()));
     }
 
-    void onAccuse(Message.ConfirmRequest accuse, Route from) {
-        Entry entry = turn.table.entry(accuse.name());
-        if (entry == turn.self) {
-            suspicions.accused(accuse.generation(), accuse.incarnation(), from);
+    void onConfirmRequest(Message.ConfirmRequest request, Route from) {
+        MemberState state = context.table.state(request.name());
+        if (state == context.self) {
+            suspicions.onSelfSuspected(request.generation(), request.incarnation(), from);
             return;
         }
-        if (entry == null || entry.member.generation() != accuse.generation()) return;
-        if (entry.member.incarnation() > accuse.incarnation() || !entry.member.isLive()) {
+        if (state == null || state.member.generation() != request.generation()) return;
+        if (state.member.incarnation() > request.incarnation() || !state.member.isLive()) {
             // Our record is newer: the member has refuted, or its failure is already known.
-            turn.send(from, new Message.MemberRecord(entry.member));
+            context.send(from, new Message.MemberRecord(state.member));
             return;
         }
-        probe(entry, Purpose.CONFIRM, answered -> {
-            if (!answered) turn.send(from, turn.accusation(entry.member));
+        probe(state, Purpose.CONFIRM, acked -> {
+            if (!acked) context.send(from, context.suspicionOf(state.member));
         });
     }
 }

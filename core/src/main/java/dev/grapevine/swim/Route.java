@@ -3,13 +3,13 @@ package dev.grapevine.swim;
 import dev.grapevine.core.Address;
 
 /**
- * The way a message arrived, and the way back for its answer.
+ * How a message arrived, and thus how to reply.
  *
- * @param address of the peer: the source of the datagram or the remote end of the stream
- * @param stream the stream's number, 0 for datagrams
+ * @param address the source of the datagram or the remote end of the stream
+ * @param stream the stream's id; 0 for UDP
  */
 public record Route(Address address, long stream) {
-    /** By datagram. */
+    /** Returns the UDP route to an address. */
     public static Route datagram(Address address) {
         return new Route(address, 0);
     }

@@ -6,80 +6,80 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A running suspicion of one member. Its timeout starts long and shrinks with every independent accuser, so that a
- * single, possibly sick, accuser has to wait (Lifeguard, Dadgar et al. 2018, "LHA-Suspicion").
+ * A running suspicion of one member. Its timeout starts long and shrinks with each independent confirmation, so that a
+ * single, possibly degraded, reporter has to wait (Lifeguard, Dadgar et al. 2018, "LHA-Suspicion").
  */
 final class Suspicion {
     final long startedNanos;
     /** This node's own latest probes. */
     final List<Observation> observations = new ArrayList<>();
     /** Whether this node has probed the member, and nothing suggests that its process still runs. */
-    boolean gone;
-    /** Whether a storm, a pause or a lack of confirmation postponed the verdict. It then needs a final probe. */
-    boolean held;
+    boolean unreachable;
+    /**
+     * Whether the failure declaration was deferred by self-preservation, a pause or a lack of confirmation. It then
+     * needs a final probe.
+     */
+    boolean deferred;
 
-    private final List<String> accusers = new ArrayList<>();
+    private final List<String> reporters = new ArrayList<>();
 
-    Suspicion(String accuser, long startedNanos, List<Observation> observations) {
+    Suspicion(String reporter, long startedNanos, List<Observation> observations) {
         this.startedNanos = startedNanos;
-        accusers.add(accuser);
-        observed(observations);
+        reporters.add(reporter);
+        addObservations(observations);
     }
 
-    /**
-     * Counts an accuser. Returns false if this accuser or enough others are known, so that the news need not spread
-     * further.
-     */
-    boolean confirm(String accuser, int expected) {
-        if (accusers.size() > expected || accusers.contains(accuser)) return false;
-        accusers.add(accuser);
+    /** Counts a confirmation. Returns false if it is a duplicate or surplus, and so need not be gossiped. */
+    boolean confirm(String reporter, int expected) {
+        if (reporters.size() > expected || reporters.contains(reporter)) return false;
+        reporters.add(reporter);
         return true;
     }
 
-    boolean hasAccuser(String name) {
-        return accusers.contains(name);
+    boolean hasReporter(String name) {
+        return reporters.contains(name);
     }
 
-    /** When the suspicion runs out, nanoseconds on this node's clock. */
+    /** Returns when the suspicion times out, on this node's clock. */
     long deadlineNanos(int expected, long minNanos, long maxNanos) {
-        return startedNanos + timeoutNanos(accusers.size() - 1, expected, minNanos, maxNanos);
+        return startedNanos + timeoutNanos(reporters.size() - 1, expected, minNanos, maxNanos);
     }
 
     /** Adds this node's own observations and keeps the latest. */
-    final void observed(List<Observation> more) {
-        if (!more.isEmpty()) gone = !found(more, ProbeResult.BUSY);
-        observations.addAll(more);
+    final void addObservations(List<Observation> added) {
+        if (!added.isEmpty()) unreachable = !hasResult(added, ProbeResult.BUSY);
+        observations.addAll(added);
         while (observations.size() > Message.FailureReport.MAX_PROBES) observations.removeFirst();
     }
 
-    static boolean found(List<Observation> observations, ProbeResult outcome) {
-        for (Observation one : observations) if (one.result() == outcome) return true;
+    static boolean hasResult(List<Observation> observations, ProbeResult result) {
+        for (Observation observation : observations) if (observation.result() == result) return true;
         return false;
     }
 
-    String accuser() {
-        return accusers.get(0);
+    String reporter() {
+        return reporters.get(0);
     }
 
     List<String> confirmers() {
-        return accusers.subList(1, accusers.size());
+        return reporters.subList(1, reporters.size());
     }
 
     /**
-     * How long a suspect may stay silent before it is declared dead.
+     * Returns how long a suspect has to refute before it is declared failed.
      *
-     * @param confirmations distinct accusers beyond the first, {@code >= 0}
+     * @param confirmations distinct reporters beyond the first, {@code >= 0}
      * @param expected confirmations at which the minimum is reached, {@code >= 0}; 0 gives the minimum at once
-     * @param minNanos lower bound, nanoseconds, {@code > 0}
-     * @param maxNanos upper bound, nanoseconds, {@code >= minNanos}
-     * @return nanoseconds counted from the first suspicion, within {@code [minNanos, maxNanos]}
-     * @throws IllegalArgumentException if an argument is outside the range given above
+     * @param minNanos lower bound, {@code > 0}
+     * @param maxNanos upper bound, {@code >= minNanos}
+     * @return nanoseconds from the start of the suspicion, within {@code [minNanos, maxNanos]}
+     * @throws IllegalArgumentException if an argument is out of range
      */
     static long timeoutNanos(int confirmations, int expected, long minNanos, long maxNanos) {
         if (confirmations < 0 || expected < 0 || minNanos <= 0 || maxNanos < minNanos)
-            throw new IllegalArgumentException(confirmations + ", " + expected + ", " + minNanos + ", " + maxNanos);
+            throw new IllegalArgumentException("out of range: confirmations=" + confirmations + ", expected=" + expected + ", minNanos=" + minNanos + ", maxNanos=" + maxNanos);
         if (confirmations >= expected) return minNanos;
-        double share = Math.log(confirmations + 1.0) / Math.log(expected + 1.0);
-        return Math.max(minNanos, (long) (maxNanos - (maxNanos - minNanos) * share));
+        double fraction = Math.log(confirmations + 1.0) / Math.log(expected + 1.0);
+        return Math.max(minNanos, (long) (maxNanos - (maxNanos - minNanos) * fraction));
     }
 }

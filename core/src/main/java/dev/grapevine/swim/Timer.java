@@ -5,7 +5,7 @@ sealed interface Timer {
     /** Probe the next member. */
     record ProbeDue() implements Timer {}
 
-    /** A probe got no direct answer in time, or later no answer on any path. */
+    /** A probe timed out: first the direct ping, then the indirect and TCP probes. */
     record ProbeTimeout(int sequence) implements Timer {}
 
     /** A relayed probe is late: send a nack. */
@@ -14,24 +14,24 @@ sealed interface Timer {
     /** Start a gossip round. */
     record GossipDue() implements Timer {}
 
-    /** A suspicion runs out. */
-    record SuspicionEnd(String name) implements Timer {}
+    /** A suspicion times out. */
+    record SuspicionTimeout(String name) implements Timer {}
 
     /** Probe a failed member in case it is back. */
-    record ReviveDue(String name) implements Timer {}
+    record ReconnectDue(String name) implements Timer {}
 
-    /** Forget a member that left or failed. */
-    record Forget(String name) implements Timer {}
+    /** Reap a member that left or failed. */
+    record ReapDue(String name) implements Timer {}
 
-    /** Contact a seed or look it up again. */
+    /** Retry a seed and resolve it again. */
     record SeedDue(int seed) implements Timer {}
 
-    /** Announce the members that wait for it. */
+    /** Announce a batch of members. */
     record AnnounceDue(Message.Announce.Kind kind) implements Timer {}
 
-    /** The choice of neighbours has a timer due. */
-    record ViewsDue() implements Timer {}
+    /** A HyParView timer is due. */
+    record OverlayDue() implements Timer {}
 
-    /** The news that this node leaves has had time to spread. */
+    /** This node's leave has had time to spread. */
     record LeaveEnd() implements Timer {}
 }

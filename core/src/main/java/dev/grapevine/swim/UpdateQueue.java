@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Updates that still have to spread, at most one per member. The least-sent ones go first, and among equals the one
- * that waited longest. Each is dropped after enough transmissions.
+ * The gossip queue: pending updates, at most one per member. The least-sent go first, oldest first among equals, and
+ * each is dropped at the retransmit limit.
  *
- * <p>A feedback counter (Demers et al. 1987, §1.4) was tried and removed: in a storm of a thousand joins, updates died
- * before they had reached everybody, and the repair cost twice the bytes and three times the time.
+ * <p>A feedback counter (Demers et al. 1987, §1.4) was tried and removed: in a mass join of a thousand nodes, updates
+ * died out before reaching all members, and the repair cost twice the bytes and three times the time.
  */
 public final class UpdateQueue {
-    private static final int MISSES = 8; // smaller updates behind a large one get this many tries to fit
+    private static final int MAX_MISSES = 8; // smaller updates behind a large one get this many tries to fit
 
     private final Map<String, Integer> sends = new HashMap<>(); // by member; only looked up, never iterated
     private final List<LinkedHashMap<String, Update>> levels = new ArrayList<>(); // by number of sends, oldest first
@@ -40,8 +40,8 @@ public final class UpdateQueue {
         if (sent != null) levels.get(sent).remove(name);
     }
 
-    /** The others learn this state of the member in another way. Drops its queued update unless that one is newer. */
-    void settled(Member member) {
+    /** Drops the queued update for exactly this member record, because it is being disseminated another way. */
+    void discard(Member member) {
         Integer sent = sends.get(member.name());
         if (sent != null
                 && levels.get(sent).get(member.name()) instanceof Update.Alive alive
@@ -67,9 +67,9 @@ public final class UpdateQueue {
         if (sends.isEmpty()) return 0;
         List<Update> packed = new ArrayList<>();
         int misses = 0;
-        for (int i = 0; i < levels.size() && misses < MISSES; i++) {
+        for (int i = 0; i < levels.size() && misses < MAX_MISSES; i++) {
             Iterator<Update> level = levels.get(i).values().iterator();
-            while (level.hasNext() && misses < MISSES) {
+            while (level.hasNext() && misses < MAX_MISSES) {
                 Update update = level.next();
                 if (packer.test(update)) {
                     level.remove();

@@ -2,7 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.topic.TopicMessage.Want;
-import dev.grapevine.topic.TopicTurn.Id;
+import dev.grapevine.topic.TopicContext.MessageId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The messages on their way to one peer, and those that wait to be sent to it. */
+/** Send state for one peer: messages in flight and messages waiting to be sent. */
 final class PeerLink {
     private static final int MAX_SERVED = 256;
 
-    /** A pushed message without a confirmation. */
-    static final class Flight {
-        final long source;
+    /** A pushed message that has not been acked. */
+    static final class InFlight {
+        final long publisher;
         final long sequence;
         final int bytes;
         final long sentNanos;
         long dueNanos;
-        int tries;
-        boolean isRepeated; // the time to its confirmation does not measure the delay
+        int attempts;
+        boolean retransmitted; // its ack is no RTT sample (Karn's algorithm)
 
-        Flight(long source, long sequence, int bytes, long sentNanos, long dueNanos) {
-            this.source = source;
+        InFlight(long publisher, long sequence, int bytes, long sentNanos, long dueNanos) {
+            this.publisher = publisher;
             this.sequence = sequence;
             this.bytes = bytes;
             this.sentNanos = sentNanos;
@@ -33,16 +33,16 @@ final class PeerLink {
         }
     }
 
-    /** Messages of one source to announce: {@code count} of {@code first..last}. */
-    static final class Run {
-        final Feed feed;
+    /** A pending announcement of one publisher's messages: {@code count} of {@code first..last}. */
+    static final class LazyRange {
+        final PublisherLog log;
         long first;
         long last;
         int count;
         int hops; // of the newest one
 
-        Run(Feed feed, long sequence) {
-            this.feed = feed;
+        LazyRange(PublisherLog log, long sequence) {
+            this.log = log;
             first = sequence;
             last = sequence;
         }
@@ -51,25 +51,25 @@ final class PeerLink {
     final Address address;
     final List<TopicMessage> outbox = new ArrayList<>(); // they share the next packet
     int outboxBytes;
-    long nextPacketNanos = Long.MIN_VALUE; // when it may leave
-    long pauseNanos; // between the last packet and that moment
-    boolean isFlow; // the first message in the outbox came before that moment
-    final List<Flight> flights = new ArrayList<>();
-    final Set<Feed> acksDue = new LinkedHashSet<>(); // sources to confirm
-    final List<Run> lazy = new ArrayList<>(); // to be announced
-    boolean lazyWaits; // the peer may announce the same first
+    long nextPacketNanos = Long.MIN_VALUE; // earliest time of the next packet
+    long pacingNanos; // current pacing delay between packets
+    boolean isBursting; // the outbox started filling during that delay
+    final List<InFlight> inFlight = new ArrayList<>();
+    final Set<PublisherLog> acksDue = new LinkedHashSet<>(); // logs to ack
+    final List<LazyRange> lazy = new ArrayList<>(); // to be announced
+    boolean lazyDeferred; // deferred once, because the peer may announce the same messages first
     long bytesInFlight;
-    long ackedNanos = Long.MIN_VALUE / 2; // when the peer last confirmed something
-    long retryNanos = Long.MAX_VALUE; // when to ask for missing confirmations
-    int unconfirmed; // best-effort messages received from it since the last confirmation
-    int unacked; // the same for the other ones
-    int ackWaits; // how often the next confirmation was put off
-    long distanceNanos = Long.MAX_VALUE; // the newest round trip
+    long ackedNanos = Long.MIN_VALUE / 2; // when the peer last acked
+    long retryNanos = Long.MAX_VALUE; // when to ask for overdue acks
+    int unackedBestEffort; // best-effort messages received from it since our last ack
+    int unackedReliable; // the same for reliable messages
+    int ackDeferrals; // how often the next ack was deferred
+    long rttNanos = Long.MAX_VALUE; // the latest RTT
 
-    /** Whether the peer confirms too little. It then receives announcements and requests messages at its own pace. */
+    /** Whether the peer is a slow consumer. It then gets announcements and pulls messages at its own pace. */
     boolean lagging;
 
-    private final LinkedHashMap<Id, Long> served = new LinkedHashMap<>(); // when it received requested messages
+    private final LinkedHashMap<MessageId, Long> served = new LinkedHashMap<>(); // when each requested message was sent
     private long servedBytes;
     private long servedSinceNanos = Long.MIN_VALUE;
 
@@ -77,66 +77,69 @@ final class PeerLink {
         this.address = address;
     }
 
-    /** Adds a message to the next packet, and joins requests for consecutive messages. */
+    /** Adds a message to the next packet, coalescing requests for consecutive messages. */
     void put(TopicMessage message, int size) {
         outboxBytes += size + 3; // with its type and length
         if (message instanceof Want want
                 && !outbox.isEmpty()
                 && outbox.getLast() instanceof Want before
-                && before.source() == want.source()
+                && before.publisher() == want.publisher()
                 && before.graft() == want.graft()
                 && before.last() + 1 == want.first()) {
             outbox.removeLast();
-            message = new Want(want.source(), before.first(), want.last(), want.graft());
+            message = new Want(want.publisher(), before.first(), want.last(), want.graft());
         }
         outbox.add(message);
     }
 
     // ---- pushed
 
-    void push(Flight flight) {
-        flights.add(flight);
-        bytesInFlight += flight.bytes;
+    void push(InFlight message) {
+        inFlight.add(message);
+        bytesInFlight += message.bytes;
     }
 
-    /** Counts messages {@code first..last} as arrived or lost. */
-    void settled(long source, long first, long last) {
-        if (flights.isEmpty()) return;
-        int left = 0;
-        for (Flight flight : flights) {
-            if (flight.source == source && flight.sequence >= first && flight.sequence <= last)
-                bytesInFlight -= flight.bytes;
-            else flights.set(left++, flight);
+    /** Removes messages {@code first..last} from the in-flight window. */
+    void release(long publisher, long first, long last) {
+        if (inFlight.isEmpty()) return;
+        int remaining = 0;
+        for (InFlight message : inFlight) {
+            if (message.publisher == publisher && message.sequence >= first && message.sequence <= last)
+                bytesInFlight -= message.bytes;
+            else inFlight.set(remaining++, message);
         }
-        flights.subList(left, flights.size()).clear();
-        if (flights.isEmpty()) lagging = false;
+        inFlight.subList(remaining, inFlight.size()).clear();
+        if (inFlight.isEmpty()) lagging = false;
     }
 
-    /** The newest push of {@code first..last} without a confirmation. */
+    /** Returns the newest unacked push in {@code first..last}. */
     @Nullable
-    Flight newest(long source, long first, long last) {
-        for (Flight flight : flights.reversed())
-            if (flight.source == source && flight.sequence >= first && flight.sequence <= last) return flight;
+    InFlight newest(long publisher, long first, long last) {
+        for (InFlight message : inFlight.reversed())
+            if (message.publisher == publisher && message.sequence >= first && message.sequence <= last) return message;
         return null;
     }
 
     // ---- requested
 
-    void served(long source, long sequence, long nowNanos) {
-        served.putLast(new Id(source, sequence), nowNanos);
+    void markServed(long publisher, long sequence, long nowNanos) {
+        served.putLast(new MessageId(publisher, sequence), nowNanos);
         if (served.size() > MAX_SERVED) served.pollFirstEntry();
     }
 
-    void servedNothing() {
+    void clearServed() {
         served.clear();
     }
 
-    boolean wasServed(long source, long sequence, long sinceNanos) {
-        return served.getOrDefault(new Id(source, sequence), Long.MIN_VALUE) > sinceNanos;
+    boolean wasServed(long publisher, long sequence, long sinceNanos) {
+        return served.getOrDefault(new MessageId(publisher, sequence), Long.MIN_VALUE) > sinceNanos;
     }
 
-    /** Whether {@code bytes} more may be served, within {@code budget} per {@code periodNanos}. */
-    boolean mayServe(int bytes, long budget, long periodNanos, long nowNanos) {
+    /**
+     * Returns whether {@code bytes} more fit in the rate limit of {@code budget} per {@code periodNanos}, and charges
+     * them if so.
+     */
+    boolean tryServe(int bytes, long budget, long periodNanos, long nowNanos) {
         if (servedSinceNanos == Long.MIN_VALUE || nowNanos - servedSinceNanos >= periodNanos) {
             servedSinceNanos = nowNanos;
             servedBytes = 0;
@@ -147,6 +150,6 @@ final class PeerLink {
     }
 
     boolean isIdle() {
-        return outbox.isEmpty() && flights.isEmpty() && acksDue.isEmpty() && lazy.isEmpty();
+        return outbox.isEmpty() && inFlight.isEmpty() && acksDue.isEmpty() && lazy.isEmpty();
     }
 }

@@ -7,13 +7,12 @@ import dev.grapevine.wire.Wire;
 import java.util.List;
 
 /**
- * One publisher's messages on one topic, from one process. They are counted from 1.
+ * Identifies one process's sequence of messages on one topic. Sequence numbers start at 1.
  *
  * @param topic 1 to {@value #MAX_TOPIC_BYTES} bytes of UTF-8
  * @param origin the publisher's name, 1 to {@value #MAX_ORIGIN_BYTES} bytes of UTF-8
- * @param generation of that publisher, {@code >= 0}; larger in each new process
- * @param retentionMillis how long every node keeps a message for members that lack it, milliseconds, {@code
- *     0..MAX_RETENTION_MILLIS}
+ * @param generation of that publisher, {@code >= 0}; greater in each new process
+ * @param retentionMillis how long every node retains a message for repair, {@code 0..MAX_RETENTION_MILLIS}
  */
 public record PublisherId(String topic, String origin, long generation, Guarantee guarantee, int retentionMillis) {
     /** Most bytes of a topic's name. */
@@ -32,28 +31,28 @@ public record PublisherId(String topic, String origin, long generation, Guarante
         int bytes = Wire.utf8Size(topic);
         if (bytes < 1 || bytes > MAX_TOPIC_BYTES)
             throw new IllegalArgumentException(
-                    "a topic's name has 1 to " + MAX_TOPIC_BYTES + " bytes of UTF-8, not " + bytes);
+                    "topic name must be 1 to " + MAX_TOPIC_BYTES + " bytes of UTF-8: " + bytes);
         bytes = Wire.utf8Size(origin);
         if (bytes < 1 || bytes > MAX_ORIGIN_BYTES)
             throw new IllegalArgumentException(
-                    "a publisher's name has 1 to " + MAX_ORIGIN_BYTES + " bytes of UTF-8, not " + bytes);
-        if (generation < 0) throw new IllegalArgumentException("generation " + generation + " is negative");
+                    "publisher name must be 1 to " + MAX_ORIGIN_BYTES + " bytes of UTF-8: " + bytes);
+        if (generation < 0) throw new IllegalArgumentException("generation must not be negative: " + generation);
         if (retentionMillis < 0 || retentionMillis > MAX_RETENTION_MILLIS)
             throw new IllegalArgumentException(
-                    "a retention of " + retentionMillis + " ms is not in 0.." + MAX_RETENTION_MILLIS);
+                    "retention must be in 0.." + MAX_RETENTION_MILLIS + " ms: " + retentionMillis);
     }
 
-    /** How long members keep a message, counted from its publication. */
+    /** Returns how long members retain a message after its publication. */
     long windowNanos() {
         return guarantee.isReliable() ? Math.max(retentionMillis, 1_000) * 1_000_000L : BEST_EFFORT_NANOS;
     }
 
-    /** The same source with another generation of the publisher. */
-    PublisherId inLife(long generation) {
+    /** Returns a copy with a different generation. */
+    PublisherId withGeneration(long generation) {
         return new PublisherId(topic, origin, generation, guarantee, retentionMillis);
     }
 
-    PublisherId pass(Fields f) {
+    PublisherId visitFields(Fields f) {
         String passedTopic = f.string(topic, 1, MAX_TOPIC_BYTES);
         String passedOrigin = f.string(origin, 1, MAX_ORIGIN_BYTES);
         long passedGeneration = f.varint(generation, 0, TopicMessage.MAX_SEQUENCE);
@@ -64,7 +63,7 @@ public record PublisherId(String topic, String origin, long generation, Guarante
                 : this;
     }
 
-    /** A 64-bit hash that stands for this source in announcements, equal on every node. */
+    /** Returns the 64-bit hash that identifies this publisher on the wire. */
     public long key() {
         long publisher = Hash.join(Hash.of(topic), Hash.join(Hash.of(origin), generation));
         return Hash.join(publisher, 4L * retentionMillis + guarantee.ordinal());

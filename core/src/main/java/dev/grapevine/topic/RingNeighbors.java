@@ -12,12 +12,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses a node's links from the full member list, without any messages.
+ * Derives a node's neighbors from the full member list, without any messages.
  *
- * <p>Members are arranged on several rings, each ordered by another hash of their names, and adjacent members are
- * linked (like the observers of Rapid: Suresh et al., USENIX ATC 2018). The union of r random rings is a random graph
- * of degree 2r, which is well connected and has short paths. Nodes with the same member list agree on all links. A
- * member that joins or leaves changes the links of 2r others.
+ * <p>Members are placed on several hash rings, and adjacent members are linked (like the observers of Rapid: Suresh et
+ * al., USENIX ATC 2018). The union of r random rings is a random graph of degree 2r, which is well connected and has a
+ * small diameter. Nodes with the same member list agree on all links. A join or leave changes the links of 2r other
+ * members.
  */
 public final class RingNeighbors {
     /** A member at this distance along a ring; unsigned. */
@@ -46,7 +46,7 @@ public final class RingNeighbors {
     }
 
     /**
-     * A member joined or changed its address. Most members are no neighbours, and for them this takes no memory.
+     * Adds a member that joined or moved. Most members are not neighbors and take no memory.
      *
      * @return whether the links may have changed
      */
@@ -62,30 +62,30 @@ public final class RingNeighbors {
         return changed;
     }
 
-    /** The member takes that place if it is nearer than the known neighbour, or is the same one at another address. */
-    private boolean offer(int place, Member member, long distance) {
-        Neighbor known = nearest[place];
+    /** Puts the member in that slot if it is nearer than the current neighbor, or is that neighbor at a new address. */
+    private boolean offer(int slot, Member member, long distance) {
+        Neighbor known = nearest[slot];
         if (known != null && Long.compareUnsigned(distance, known.distance) >= 0) {
             if (!known.name.equals(member.name()) || known.address.equals(member.address())) return false;
         }
-        nearest[place] = new Neighbor(member.name(), member.address(), distance);
+        nearest[slot] = new Neighbor(member.name(), member.address(), distance);
         return true;
     }
 
     /**
-     * A member left.
+     * Removes a member.
      *
-     * @return whether it was a neighbour; the caller must then {@link #add} all remaining members again
+     * @return whether it was a neighbor; the caller must then {@link #add} all remaining members again
      */
     boolean remove(String name) {
-        boolean was = false;
-        for (int place = 0; place < nearest.length; place++) {
-            Neighbor known = nearest[place];
+        boolean removed = false;
+        for (int slot = 0; slot < nearest.length; slot++) {
+            Neighbor known = nearest[slot];
             if (known == null || !known.name.equals(name)) continue;
-            nearest[place] = null;
-            was = true;
+            nearest[slot] = null;
+            removed = true;
         }
-        return was;
+        return removed;
     }
 
     /** The present links, at most two per ring. */

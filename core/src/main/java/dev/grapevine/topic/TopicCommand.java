@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /** The application's commands about topics. */
 public sealed interface TopicCommand extends Command {
     /**
-     * Publishes a message. Answered with {@link Published} once the message is on its way, perhaps after earlier ones;
-     * refused if too many wait.
+     * Publishes a message. Completes with {@link Published} once flow control has admitted it; rejected if the publish
+     * queue is full.
      *
-     * @param retentionMillis how long members keep it for others; ignored for best effort
-     * @param large the same bytes with their hashes, above {@link TopicMessage#MAX_BYTES}
+     * @param retentionMillis how long members retain it for repair; ignored for best effort
+     * @param large the same bytes with their chunk hashes, above {@link TopicMessage#MAX_BYTES}
      */
     record Publish(
             String topic,
@@ -35,16 +35,16 @@ public sealed interface TopicCommand extends Command {
     record Published(PublisherId publisher, long sequence) {}
 
     /**
-     * Asks how many members have a message of this node. Answered at once with a {@link Delivery}, and the members are
-     * asked to report, so that a later answer counts them. Refused if this node no longer stores the message.
+     * Counts the members that have one of this node's messages. Completes immediately with a {@link Delivery} and asks
+     * the members for reports, which a later call includes. Rejected if the message is no longer retained.
      */
     record CountDeliveries(PublisherId publisher, long sequence) implements TopicCommand {}
 
     /**
      * How many members have a message.
      *
-     * @param received members that have reported it, and this node
-     * @param members present number of members
+     * @param received members that have reported it, plus this node
+     * @param members current number of live members
      */
     record Delivery(long sequence, int received, int members) {}
 }

@@ -11,56 +11,56 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of the topic protocol. A numeric {@code source} is {@link PublisherId#key()}. */
+/** The topic protocol's messages. A numeric {@code publisher} is a {@link PublisherId#key()}. */
 public sealed interface TopicMessage extends Encodable {
     /** Largest sequence; no publisher reaches it. */
     long MAX_SEQUENCE = 1L << 56;
 
-    /** Most hops that are counted; longer paths stay at this number. */
+    /** The hop count saturates at this value. */
     int MAX_HOPS = 255;
 
-    /** Most bytes sent with the message itself. Members fetch the content of a larger one from each other. */
+    /** Maximum inline payload. Larger payloads are fetched separately in chunks. */
     int MAX_BYTES = 1 << 20;
 
     /** Most entries in a list. */
     int MAX_ENTRIES = 4096;
 
-    /** Most confirmed messages beyond a gap in one entry. */
-    int MAX_OTHERS = 256;
+    /** Maximum number of selective acks in one entry. */
+    int MAX_SELECTIVE_ACKS = 256;
 
     /** Most hashes in a comparison. */
     int MAX_HASHES = 256;
 
     /**
-     * A message of a publisher.
+     * A published message.
      *
-     * @param key of the source
-     * @param source null if the receiver has confirmed earlier messages of the source, and so knows it
+     * @param key of the publisher
+     * @param publisher null if the receiver has acked earlier messages and so knows it
      * @param hops links from the publisher to the sender
      * @param ageMillis time since publication
-     * @param asked whether the receiver requested it; otherwise it was pushed along the tree
-     * @param bytes empty if it is large
-     * @param content id of the bytes of a large message
+     * @param requested whether the receiver requested it; otherwise it was pushed along the tree
+     * @param bytes empty for a large message
+     * @param content id of a large message's payload
      */
     record Payload(
             long key,
-            @Nullable PublisherId source,
+            @Nullable PublisherId publisher,
             long sequence,
             int hops,
             int ageMillis,
-            boolean asked,
+            boolean requested,
             byte[] bytes,
             @Nullable ContentId content)
             implements TopicMessage {
         @Override
-        public Payload fields(Fields f) {
-            int flags = f.u8((asked ? 1 : 0) | (content == null ? 0 : 2) | (source == null ? 4 : 0), 0, 7);
-            PublisherId from = source == null || (flags & 4) != 0 ? null : source.pass(f);
+        public Payload visitBody(Fields f) {
+            int flags = f.u8((requested ? 1 : 0) | (content == null ? 0 : 2) | (publisher == null ? 4 : 0), 0, 7);
+            PublisherId from = publisher == null || (flags & 4) != 0 ? null : publisher.visitFields(f);
             long passedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
             long passedSequence = f.varint(sequence, 1, MAX_SEQUENCE);
             int passedHops = f.varint(hops, 0, MAX_HOPS);
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
-            ContentId large = (flags & 2) == 0 ? null : (content == null ? ContentId.NONE : content).pass(f);
+            ContentId large = (flags & 2) == 0 ? null : (content == null ? ContentId.NONE : content).visitFields(f);
             byte[] small = large == null ? f.bytes(bytes, MAX_BYTES) : bytes;
             return f.isReading()
                     ? new Payload(passedKey, from, passedSequence, passedHops, age, (flags & 1) != 0, small, large)
@@ -69,13 +69,14 @@ public sealed interface TopicMessage extends Encodable {
     }
 
     /**
-     * A message that the sender has, {@code hops} links from the publisher, and {@code before} more directly before it.
+     * A message that the sender has, {@code hops} links from the publisher, and the {@code before} messages that
+     * precede it.
      *
-     * @param before less than {@code sequence}; an announcement names at most 4096 messages
+     * @param before less than {@code sequence}; an announcement covers at most 4096 messages
      */
-    record Held(long source, long sequence, int hops, int before) implements Encodable {
-        Held(long source, long sequence, int hops) {
-            this(source, sequence, hops, 0);
+    record Available(long publisher, long sequence, int hops, int before) implements Encodable {
+        Available(long publisher, long sequence, int hops) {
+            this(publisher, sequence, hops, 0);
         }
 
         long first() {
@@ -83,150 +84,149 @@ public sealed interface TopicMessage extends Encodable {
         }
 
         @Override
-        public Held visitFields(Fields f) {
-            long key = f.i64(source);
+        public Available visitFields(Fields f) {
+            long key = f.i64(publisher);
             long last = f.varint(sequence, 1, MAX_SEQUENCE);
             int passedHops = f.varint(2 * hops + (before > 0 ? 1 : 0), 0, 2 * MAX_HOPS + 1);
             int more = passedHops % 2 == 0 ? 0 : f.varint(before, 0, (int) Math.min(MAX_ENTRIES, last - 1));
-            return f.isReading() ? new Held(key, last, passedHops / 2, more) : this;
+            return f.isReading() ? new Available(key, last, passedHops / 2, more) : this;
         }
     }
 
     /** When a node that lacks an announced message should request it. */
     enum Urgency {
-        /** If the tree does not bring it; at once if the node has no parent there. */
+        /** Only if the tree does not deliver it; immediately if the node has no parent. */
         LAZY,
-        /** At once. The sender pushed the message without a confirmation, so a node that has it must confirm. */
-        CONFIRM
+        /** Immediately. The sender pushed the message and got no ack, so a node that has it must ack. */
+        ACK_NEEDED
     }
 
-    /** Announces messages that the sender has. */
-    record Announce(Urgency urgency, List<Held> held) implements TopicMessage {
+    /** Announces messages that the sender has (Plumtree's IHAVE). */
+    record Announce(Urgency urgency, List<Available> available) implements TopicMessage {
         @Override
-        public Announce fields(Fields f) {
+        public Announce visitBody(Fields f) {
             Urgency passed = f.enumValue(urgency, Examples.URGENCIES);
-            List<Held> all = f.list(held, MAX_ENTRIES, 10, new Held(0, 1, 0));
-            long named = 0; // few bytes may announce many messages
-            for (Held each : all) named += 1L + each.before();
-            f.check(named <= MAX_ENTRIES);
+            List<Available> all = f.list(available, MAX_ENTRIES, 10, new Available(0, 1, 0));
+            long count = 0; // a few bytes can announce many messages
+            for (Available range : all) count += 1L + range.before();
+            f.check(count <= MAX_ENTRIES);
             return new Announce(passed, all);
         }
     }
 
     /**
-     * Requests messages {@code first..last}. The answers are payloads, and {@link Gone} if the sender's window begins
-     * later.
+     * Requests messages {@code first..last}. The responses are payloads, and {@link Gone} for evicted ones.
      *
-     * @param graft whether to push that source's messages from now on
+     * @param graft whether to push that publisher's messages eagerly from now on
      */
-    record Want(long source, long first, long last, boolean graft) implements TopicMessage {
+    record Want(long publisher, long first, long last, boolean graft) implements TopicMessage {
         @Override
-        public Want fields(Fields f) {
-            long key = f.i64(source);
+        public Want visitBody(Fields f) {
+            long key = f.i64(publisher);
             long from = f.varint(first, 1, MAX_SEQUENCE);
             return new Want(key, from, from + f.varint(last - first, 0, MAX_SEQUENCE - from), f.flag(graft));
         }
     }
 
-    /** Asks the receiver to announce that source's messages instead of pushing them. */
-    record Prune(long source) implements TopicMessage {
+    /** Asks the receiver to announce that publisher's messages instead of pushing them. */
+    record Prune(long publisher) implements TopicMessage {
         @Override
-        public Prune fields(Fields f) {
-            return new Prune(f.i64(source));
+        public Prune visitBody(Fields f) {
+            return new Prune(f.i64(publisher));
         }
     }
 
-    /** The sender has, or no longer needs, everything up to {@code low}, and also {@code others}, all above it. */
-    record Acked(long source, long low, List<Long> others) implements Encodable {
+    /** A cumulative ack up to {@code low}, which includes skipped messages, and selective acks above it. */
+    record Acked(long publisher, long low, List<Long> selective) implements Encodable {
         @Override
         public Acked visitFields(Fields f) {
-            long key = f.i64(source);
+            long key = f.i64(publisher);
             long upTo = f.varint(low, 0, MAX_SEQUENCE);
-            int count = f.count(others.size(), MAX_OTHERS, 1);
-            List<Long> passed = f.isReading() ? new ArrayList<>(count) : others;
+            int count = f.count(selective.size(), MAX_SELECTIVE_ACKS, 1);
+            List<Long> passed = f.isReading() ? new ArrayList<>(count) : selective;
             long last = upTo;
             for (int i = 0; i < count; i++) {
-                last += f.varint(f.isReading() ? 1 : others.get(i) - last, 1, MAX_SEQUENCE - last);
+                last += f.varint(f.isReading() ? 1 : selective.get(i) - last, 1, MAX_SEQUENCE - last);
                 if (f.isReading()) passed.add(last);
             }
             return new Acked(key, upTo, passed);
         }
     }
 
-    /** Confirms messages. */
+    /** Acks messages. */
     record Ack(List<Acked> acked) implements TopicMessage {
         @Override
-        public Ack fields(Fields f) {
+        public Ack visitBody(Fields f) {
             return new Ack(f.list(acked, MAX_ENTRIES, 10, new Acked(0, 0, List.of())));
         }
     }
 
     /**
-     * Requests the {@link Tops} of all sources whose hash differs.
+     * Starts anti-entropy: requests the {@link Watermarks} of all publishers in differing buckets.
      *
-     * @param hashes their number is a power of two; the lowest bits of a source's key are the index
+     * @param hashes one per bucket; their number is a power of two, and the low bits of a publisher's key are the index
      */
     record Compare(int ageMillis, List<Integer> hashes) implements TopicMessage {
         @Override
-        public Compare fields(Fields f) {
+        public Compare visitBody(Fields f) {
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
-            List<Integer> passed = f.list(hashes, MAX_HASHES, 4, 0, (hash, same) -> f.i32(hash));
+            List<Integer> passed = f.list(hashes, MAX_HASHES, 4, 0, (hash, fields) -> f.i32(hash));
             f.check(Integer.bitCount(passed.size()) == 1);
             return new Compare(age, passed);
         }
     }
 
-    /** The sender has seen everything of {@code source} up to {@code top}. */
-    record Top(long source, long top) implements Encodable {
+    /** The sender has seen everything from {@code publisher} up to {@code top}. */
+    record Watermark(long publisher, long top) implements Encodable {
         @Override
-        public Top visitFields(Fields f) {
-            return new Top(f.i64(source), f.varint(top, 0, MAX_SEQUENCE));
+        public Watermark visitFields(Fields f) {
+            return new Watermark(f.i64(publisher), f.varint(top, 0, MAX_SEQUENCE));
         }
     }
 
-    /** Up to where the sender has the messages of some sources. */
-    record Tops(List<Top> tops) implements TopicMessage {
+    /** The sender's high-water marks for some publishers. */
+    record Watermarks(List<Watermark> watermarks) implements TopicMessage {
         @Override
-        public Tops fields(Fields f) {
-            return new Tops(f.list(tops, MAX_ENTRIES, 9, new Top(0, 0)));
+        public Watermarks visitBody(Fields f) {
+            return new Watermarks(f.list(watermarks, MAX_ENTRIES, 9, new Watermark(0, 0)));
         }
     }
 
     /**
-     * The sender no longer stores messages up to {@code last}. The newest of them was published {@code ageMillis} ago, or
-     * up to {@code sleptMillis} earlier: a machine that had it may have slept since then.
+     * The sender has evicted the messages up to {@code last}. The newest was published {@code ageMillis} ago, or up to
+     * {@code suspendedMillis} earlier if a holder's host was suspended since.
      */
-    record Gone(PublisherId source, long last, int ageMillis, int sleptMillis) implements TopicMessage {
+    record Gone(PublisherId publisher, long last, int ageMillis, int suspendedMillis) implements TopicMessage {
         @Override
-        public Gone fields(Fields f) {
+        public Gone visitBody(Fields f) {
             return new Gone(
-                    source.pass(f),
+                    publisher.visitFields(f),
                     f.varint(last, 1, MAX_SEQUENCE),
                     f.varint(ageMillis, 0, Integer.MAX_VALUE),
-                    f.varint(sleptMillis, 0, Integer.MAX_VALUE));
+                    f.varint(suspendedMillis, 0, Integer.MAX_VALUE));
         }
     }
 
     /** The publisher asks each member for a {@link Report} as soon as it has everything up to {@code sequence}. */
-    record Inquire(long source, long sequence) implements TopicMessage {
+    record Inquire(long publisher, long sequence) implements TopicMessage {
         @Override
-        public Inquire fields(Fields f) {
-            return new Inquire(f.i64(source), f.varint(sequence, 1, MAX_SEQUENCE));
+        public Inquire visitBody(Fields f) {
+            return new Inquire(f.i64(publisher), f.varint(sequence, 1, MAX_SEQUENCE));
         }
     }
 
     /** Reports to the publisher that everything up to {@code low} is here. */
-    record Report(long source, long low) implements TopicMessage {
+    record Report(long publisher, long low) implements TopicMessage {
         @Override
-        public Report fields(Fields f) {
-            return new Report(f.i64(source), f.varint(low, 0, MAX_SEQUENCE));
+        public Report visitBody(Fields f) {
+            return new Report(f.i64(publisher), f.varint(low, 0, MAX_SEQUENCE));
         }
     }
 
     /** Transfers the content of a large message. */
     record Transfer(TransferMessage message) implements TopicMessage {
         @Override
-        public Transfer fields(Fields f) {
+        public Transfer visitBody(Fields f) {
             return new Transfer(message.visitFields(f));
         }
     }
@@ -234,27 +234,27 @@ public sealed interface TopicMessage extends Encodable {
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
-        private static final PublisherId SOURCE = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
+        private static final PublisherId PUBLISHER = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
         private static final List<TopicMessage> ALL = List.of(
-                new Payload(0, SOURCE, 1, 0, 0, false, new byte[0], null),
+                new Payload(0, PUBLISHER, 1, 0, 0, false, new byte[0], null),
                 new Announce(Urgency.LAZY, List.of()),
                 new Want(0, 1, 1, false),
                 new Prune(0),
                 new Ack(List.of()),
                 new Compare(0, List.of()),
-                new Tops(List.of()),
-                new Gone(SOURCE, 1, 0, 0),
+                new Watermarks(List.of()),
+                new Gone(PUBLISHER, 1, 0, 0),
                 new Inquire(0, 1),
                 new Transfer(new TransferMessage.Absent(ContentId.NONE)),
                 new Report(0, 0));
     }
 
-    /** Passes the fields. A method of each message, since a pattern switch takes the JVM a millisecond to link. */
-    TopicMessage fields(Fields f);
+    /** Visits the fields that follow the type tag. */
+    TopicMessage visitBody(Fields f);
 
     @Override
     default TopicMessage visitFields(Fields f) {
-        return f.typeTag(this, Examples.ALL).fields(f);
+        return f.typeTag(this, Examples.ALL).visitBody(f);
     }
 
     /**

@@ -9,208 +9,195 @@ import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
 import dev.grapevine.topic.TopicMessage.Acked;
-import dev.grapevine.topic.TopicMessage.Held;
-import dev.grapevine.topic.TopicMessage.Top;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicMessage.Urgency;
-import dev.grapevine.topic.TopicTurn.Every;
-import dev.grapevine.topic.TopicTurn.Id;
-import dev.grapevine.topic.TopicTurn.Timer;
+import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /**
- * Broadcasts messages on topics; each publisher chooses a guarantee. The protocol is epidemic broadcast trees (Leitão,
- * Pereira, Rodrigues, SRDS 2007), one tree per source, with these additions:
- *
+ * Pub/sub over epidemic broadcast trees (Plumtree: Leitão, Pereira, Rodrigues, SRDS 2007), with one tree per publisher
+ * and these additions:
  * <ul>
- *   <li>A link without a role in a tree carries offers, not payloads. Each node requests a source's first message from
- *       the first peer that offers it, and the answers form the tree.
- *   <li>Pushes are confirmed in batches. An unconfirmed message is announced again to that child, which confirms or
- *       requests it. So a lost payload is sent once more, and a lost confirmation costs no payload.
- *   <li>A node that finds a gap in a source's sequence requests the messages from its parent at once.
- *   <li>A node that receives a message by another path informs its parent at once. Nodes do not push to peers that are
- *       known to have a message.
- *   <li>Nodes compare their messages. This finds everything that the other means missed, and serves members that join
- *       late.
- *   <li>A large message spreads with only the id of its content, see {@link Contents}.
+ * <li>Links start lazy. Each node requests a publisher's first message from the first peer that announces it, and those
+ *     requests form the tree.
+ * <li>Pushes are acked in batches. An unacked message is re-announced to the child, which acks or requests it. So a
+ *     lost payload is retransmitted once, and a lost ack costs no payload.
+ * <li>A node that sees a sequence gap requests the missing messages from its parent immediately.
+ * <li>A node that gets a message by another path tells its parent immediately. Nodes do not push to peers that are
+ *     known to have a message.
+ * <li>Anti-entropy repairs whatever else was missed and serves late joiners.
+ * <li>A large message travels as a content id; see {@link LargeMessages}.
  * </ul>
  *
- * <p>Memory is bounded whatever peers send. A child that confirms too little receives announcements instead of payloads
- * until it has caught up, so that it delays nobody.
+ * <p>Memory is bounded whatever peers send. A slow child gets announcements instead of payloads until it has caught up,
+ * so it does not hold back the others.
  */
 public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand> {
-    /** Counts since the start. {@code payloadsReceived} includes messages that were here already. */
+    /** Cumulative counts. {@code payloadsReceived} includes duplicates. */
     public record Metrics(
             long published, long delivered, long payloadsSent, long payloadsReceived, long controlSent, long lost) {}
 
-    final TopicTurn turn;
-    private final Contents contents;
-    final Store store;
-    private final Repairs repairs;
-    private final Pushes pushes;
-    private final Tree tree;
-    private final Publishing publishing;
-    private final RingNeighbors rings;
-    private final Absences absences;
+    final TopicContext context;
+    private final LargeMessages largeMessages;
+    final MessageStore store;
+    private final GapRepair gapRepair;
+    private final Sender sender;
+    private final BroadcastTree tree;
+    private final PublishQueue publishQueue;
+    
+    private final OutageTracker outages;
 
     /**
+     * Creates the protocol.
+     *
      * @param self this node's name
-     * @param generation larger than in any earlier process of that name
+     * @param generation greater than in any earlier process with that name
      */
     public TopicProtocol(String self, long generation, TopicSettings settings) {
-        turn = new TopicTurn(self, generation, settings);
-        contents = new Contents(turn);
-        store = new Store(turn, contents);
-        absences = new Absences(turn);
-        repairs = new Repairs(turn, store, absences);
-        pushes = new Pushes(turn, repairs);
-        tree = new Tree(turn, contents, store, repairs, pushes);
-        publishing = new Publishing(turn, contents, store, tree);
-        rings = new RingNeighbors(self);
+        context = new TopicContext(self, generation, settings);
+        largeMessages = new LargeMessages(context);
+        store = new MessageStore(context, largeMessages);
+        outages = new OutageTracker(context);
+        gapRepair = new GapRepair(context, store, outages);
+        sender = new Sender(context, gapRepair);
+        tree = new BroadcastTree(context, largeMessages, store, gapRepair, sender);
+        publishQueue = new PublishQueue(context, largeMessages, store, tree);
+        
     }
 
     @Override
     public void handle(
-            Input<TopicMessage, TopicCommand> input, ProtocolContext moment, List<Effect<TopicMessage>> effects) {
-        turn.begin(moment, effects);
-        if (input instanceof Input.Tick && nextTimerNanos() > turn.nowNanos) {
-            turn.flush(); // often the only reason for a tick
+            Input<TopicMessage, TopicCommand> input, ProtocolContext node, List<Effect<TopicMessage>> effects) {
+        context.begin(node, effects);
+        if (input instanceof Input.Tick && nextTimerNanos() > context.nowNanos) {
+            context.flush(); // often the only reason for a tick
             return;
         }
         switch (input) {
-            case Input.Received(Address from, TopicMessage message) -> received(from, message);
-            case Input.CommandReceived(long id, TopicCommand.Publish publish) -> publishing.publish(id, publish);
-            case Input.CommandReceived(long id, TopicCommand.CountDeliveries ask) -> publishing.ask(id, ask);
-            case Input.MembershipChanged(MemberChanged change) -> changed(change);
+            case Input.Received(Address from, TopicMessage message) -> onMessage(from, message);
+            case Input.CommandReceived(long id, TopicCommand.Publish publish) -> publishQueue.publish(id, publish);
+            case Input.CommandReceived(long id, TopicCommand.CountDeliveries request) -> publishQueue.countDeliveries(id, request);
+            case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
             case Input.MembershipChanged(SelfChanged(Member self, Member before)) -> {
-                if (self.generation() != before.generation()) publishing.live(self.generation());
+                if (self.generation() != before.generation()) publishQueue.onNewGeneration(self.generation());
             }
-            case Input.MembershipChanged(MembershipEvent.Rejoined rejoined) -> absences.away(rejoined.silentNanos());
-            case Input.MembershipChanged(MembershipEvent.Paused paused) -> absences.paused(paused.pauseNanos());
+            case Input.MembershipChanged(MembershipEvent.Rejoined rejoined) -> outages.onOutage(rejoined.silentNanos());
+            case Input.MembershipChanged(MembershipEvent.Paused paused) -> outages.onPause(paused.pauseNanos());
             case Input.ClockJumped(long nanos) -> {
-                if (nanos > 0) absences.slept(nanos);
-                if (nanos < 0 || turn.linkedNanos != Long.MAX_VALUE) store.slept(nanos);
+                if (nanos > 0) outages.onSuspend(nanos);
+                if (nanos < 0 || context.joinedNanos != Long.MAX_VALUE) store.onSuspend(nanos);
             }
-            case Input.DigestMismatch(Address peer) -> repairs.compare(peer);
-            case Input.StreamFailed(Address peer) -> pushes.doubt(peer);
+            case Input.DigestMismatch(Address peer) -> gapRepair.compare(peer);
+            case Input.StreamFailed(Address peer) -> sender.onStreamFailed(peer);
             case Input.RttMeasured(Member member, long nanos) -> {
-                if (turn.neighbors.contains(member.address())) turn.peer(member.address()).distanceNanos = nanos;
-                absences.answeredNanos = turn.nowNanos;
-                repairs.refreshDigest();
-                return; // this happens every second and causes nothing else
+                if (context.neighbors.contains(member.address())) context.peer(member.address()).rttNanos = nanos;
+                outages.ackedNanos = context.nowNanos;
+                gapRepair.refreshDigest();
+                return; // this happens every second and needs no further work
             }
             default -> {}
         }
         tick();
-        publishing.pump();
-        for (List<Contents.Ended> ended; !(ended = contents.ended()).isEmpty(); ) {
-            for (Contents.Ended one : ended) {
-                if (one.here()) store.deliver(one.feed(), one.sequence());
-                else store.loseContent(one.feed(), one.sequence());
-                publishing.report(one.feed());
+        publishQueue.drain();
+        for (List<LargeMessages.Completed> completed; !(completed = largeMessages.pollCompleted()).isEmpty(); ) {
+            for (LargeMessages.Completed fetch : completed) {
+                if (fetch.arrived()) store.deliver(fetch.log(), fetch.sequence());
+                else store.onContentLost(fetch.log(), fetch.sequence());
+                publishQueue.report(fetch.log());
             }
         }
-        if (input instanceof Input.Tick) turn.flush();
-        repairs.digestUntilNanos = Long.MIN_VALUE;
-        repairs.refreshDigest();
+        if (input instanceof Input.Tick) context.flush();
+        gapRepair.digestUntilNanos = Long.MIN_VALUE;
+        gapRepair.refreshDigest();
     }
 
     @Override
     public List<SequenceRange> syncRanges() {
-        List<SequenceRange> marks = new ArrayList<>();
-        for (Feed feed : turn.feeds.values())
-            if (feed.isReliable() && !feed.kept.isEmpty() && feed.low > 0)
-                marks.add(new SequenceRange(feed.key, 1, feed.low));
-        return marks;
+        List<SequenceRange> ranges = new ArrayList<>();
+        for (PublisherLog log : context.logs.values())
+            if (log.isReliable() && !log.retained.isEmpty() && log.low > 0)
+                ranges.add(new SequenceRange(log.key, 1, log.low));
+        return ranges;
     }
 
     @Override
-    public boolean contains(SequenceRange mark) {
-        Feed feed = turn.feeds.get(mark.source());
-        return feed != null && (feed.own || feed.low >= mark.last());
+    public boolean contains(SequenceRange range) {
+        PublisherLog log = context.logs.get(range.source());
+        return log != null && (log.local || log.low >= range.last());
     }
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(turn.outboxNanos, nextTimerNanos());
+        return Math.min(context.outboxNanos, nextTimerNanos());
     }
 
     private long nextTimerNanos() {
-        return Math.min(turn.timers.nextDeadlineNanos(), contents.transfers.nextDeadlineNanos());
+        return Math.min(context.timers.nextDeadlineNanos(), largeMessages.transfers.nextDeadlineNanos());
     }
 
     @Override
     public int digest(long nowNanos) {
-        return repairs.digest;
+        return gapRepair.digest;
     }
 
     // ---- members
 
-    private void changed(MemberChanged change) {
+    private void onMemberChanged(MemberChanged change) {
         Member member = change.member();
         Address address = member.address();
         Member before = change.before();
-        absences.changed(change);
-        boolean anotherLife = before != null && before.generation() != member.generation();
-        // The peer's earlier process is gone, with its messages and its place in the trees. The new one is as near.
-        if (anotherLife && turn.neighbors.contains(address)) {
+        outages.onMemberChanged(change);
+        boolean restarted = before != null && before.generation() != member.generation();
+        // The peer restarted and lost its messages and its position in the trees, but stays a neighbor.
+        if (restarted && context.neighbors.contains(address)) {
             tree.neighborDown(address);
-            turn.neighbors.add(address);
+            context.neighbors.add(address);
         }
-        if (!turn.settings.partial()) followRings(member);
-        else if (member.isLive() && !member.name().equals(turn.self)) turn.neighbors.add(address);
-        else if (turn.neighbors.contains(address)) tree.neighborDown(address);
-        if (turn.linkedNanos == Long.MAX_VALUE && !turn.neighbors.isEmpty()) turn.linkedNanos = turn.nowNanos;
-        if (!member.isLive() || anotherLife) {
-            publishing.onLeft(address);
-            contents.transfers.gone(address, turn.nowNanos);
+        context.topology.update(member, context.node(), context.neighbors, tree::neighborDown);
+        if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty()) context.joinedNanos = context.nowNanos;
+        if (!member.isLive() || restarted) {
+            publishQueue.onLeft(address);
+            largeMessages.transfers.onPeerDown(address, context.nowNanos);
         }
-        turn.view = Math.max(1, turn.moment().liveMembers());
+        context.liveMembers = Math.max(1, context.node().liveMembers());
     }
 
-    private void followRings(Member changed) {
-        if (changed.isLive()) {
-            if (!rings.add(changed)) return;
-        } else {
-            if (!rings.remove(changed.name())) return;
-            for (Member other : turn.moment().freshSnapshot().members()) if (other.isLive()) rings.add(other);
-        }
-        Set<Address> links = rings.addresses();
-        for (Address gone : List.copyOf(turn.neighbors)) if (!links.contains(gone)) tree.neighborDown(gone);
-        turn.neighbors.addAll(links);
-    }
 
     // ---- time
 
     private void tick() {
         while (true) {
-            long deadline = turn.timers.nextDeadlineNanos();
-            Timer due = turn.timers.pollDue(turn.nowNanos);
+            long deadline = context.timers.nextDeadlineNanos();
+            Timer due = context.timers.pollDue(context.nowNanos);
             if (due == null) return;
-            // A node that is late itself must not conclude that others are.
-            boolean waits = due instanceof Timer.Retry || due instanceof Id;
-            if (waits && turn.nowNanos - deadline > turn.settings.ackNanos()) {
-                turn.measured(turn.nowNanos - deadline);
-                turn.timers.set(due, turn.nowNanos + turn.settings.ackNanos());
+            // A node that is late itself must not conclude that its peers are.
+            boolean isTimeout = due instanceof Timer.Retry || due instanceof MessageId;
+            if (isTimeout && context.nowNanos - deadline > context.settings.ackNanos()) {
+                context.addDelaySample(context.nowNanos - deadline);
+                context.timers.set(due, context.nowNanos + context.settings.ackNanos());
                 continue;
             }
             switch (due) {
-                case Every.FLUSH_ACKS -> pushes.flushAcks();
-                case Every.FLUSH_LAZY -> pushes.flushLazy();
-                case Timer.Retry(Address peer) -> pushes.retry(peer);
-                case Timer.Remind remind -> repairs.remind(remind);
-                case Id missing -> repairs.missingDue(missing);
-                case Every.SWEEP -> {
+                case Task.FLUSH_ACKS -> sender.flushAcks();
+                case Task.FLUSH_LAZY -> sender.flushLazy();
+                case Timer.Retry(Address peer) -> sender.retry(peer);
+                case Timer.Remind remind -> gapRepair.remind(remind);
+                case MessageId missing -> gapRepair.onMissingTimeout(missing);
+                case Task.SWEEP -> {
                     store.sweep();
-                    publishing.sweep();
+                    publishQueue.sweep();
                 }
-                case Every.PUMP -> {}
-                case Every.COMPARE -> {
-                    if (!repairs.isActive()) continue;
-                    for (Address somebody : turn.moment().samplePeers(1)) repairs.compare(somebody);
-                    turn.timers.set(Every.COMPARE, turn.nowNanos + turn.settings.settleNanos());
+                case Task.DRAIN -> {}
+                case Task.COMPARE -> {
+                    if (!gapRepair.isActive()) continue;
+                    for (Address peer : context.node().samplePeers(1)) gapRepair.compare(peer);
+                    context.timers.set(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
                 }
             }
         }
@@ -218,45 +205,45 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
 
     // ---- messages
 
-    private void received(Address from, TopicMessage message) {
+    private void onMessage(Address from, TopicMessage message) {
         switch (message) {
             case TopicMessage.Payload payload -> {
-                Feed feed = tree.onPayload(from, payload);
-                if (feed != null) publishing.report(feed);
+                PublisherLog log = tree.onPayload(from, payload);
+                if (log != null) publishQueue.report(log);
             }
-            case TopicMessage.Announce(Urgency urgency, List<Held> held) -> {
-                for (Held one : held) tree.onAnnounced(from, urgency, one);
+            case TopicMessage.Announce(Urgency urgency, List<Available> available) -> {
+                for (Available entry : available) tree.onAnnounced(from, urgency, entry);
             }
-            case TopicMessage.Want(long source, long first, long last, boolean graft) -> {
-                Feed feed = turn.feeds.get(source);
-                if (feed == null) return;
-                if (graft) tree.graft(feed, from);
-                pushes.give(feed, from, first, last);
+            case TopicMessage.Want(long publisher, long first, long last, boolean graft) -> {
+                PublisherLog log = context.logs.get(publisher);
+                if (log == null) return;
+                if (graft) tree.graft(log, from);
+                sender.serve(log, from, first, last);
             }
-            case TopicMessage.Prune(long source) -> {
-                Feed feed = turn.feeds.get(source);
-                if (feed != null) tree.leave(feed, from);
+            case TopicMessage.Prune(long publisher) -> {
+                PublisherLog log = context.logs.get(publisher);
+                if (log != null) tree.makeLazy(log, from);
             }
             case TopicMessage.Ack(List<Acked> acked) -> {
-                for (Acked one : acked) pushes.onAck(from, one);
+                for (Acked entry : acked) sender.onAck(from, entry);
             }
-            case TopicMessage.Compare compare -> repairs.onCompare(from, compare.ageMillis(), compare.hashes());
-            case TopicMessage.Tops(List<Top> tops) -> {
-                for (Top top : tops) repairs.onTop(from, top);
+            case TopicMessage.Compare compare -> gapRepair.onCompare(from, compare.ageMillis(), compare.hashes());
+            case TopicMessage.Watermarks(List<Watermark> watermarks) -> {
+                for (Watermark watermark : watermarks) gapRepair.onWatermark(from, watermark);
             }
-            case TopicMessage.Gone gone -> repairs.onGone(from, gone);
-            case TopicMessage.Inquire inquiry -> publishing.onInquiry(inquiry);
-            case TopicMessage.Report report -> publishing.onReport(from, report);
-            case TopicMessage.Transfer(TransferMessage about) ->
-                contents.transfers.received(from, about, turn.nowNanos);
+            case TopicMessage.Gone gone -> gapRepair.onGone(from, gone);
+            case TopicMessage.Inquire inquiry -> publishQueue.onInquiry(inquiry);
+            case TopicMessage.Report report -> publishQueue.onReport(from, report);
+            case TopicMessage.Transfer(TransferMessage transfer) ->
+                largeMessages.transfers.onMessage(from, transfer, context.nowNanos);
         }
     }
 
-    // ---- reading
+    // ---- accessors
 
-    /** Counts since the start. */
+    /** Returns the cumulative counts. */
     public Metrics metrics() {
         return new Metrics(
-                turn.published, turn.delivered, turn.payloadsSent, turn.payloadsReceived, turn.controlSent, turn.lost);
+                context.published, context.delivered, context.payloadsSent, context.payloadsReceived, context.controlSent, context.lost);
     }
 }

@@ -1,10 +1,10 @@
 package dev.grapevine.transfer;
 
 /**
- * Bytes with the hashes of their chunks, so that peers can fetch and check each chunk. Create it with {@link #of}. Do
- * not change the arrays.
+ * A byte array with the hashes of its chunks, so that peers can fetch and verify each chunk. Create it with {@link
+ * #of}. The arrays must not be modified.
  *
- * @param hashes SHA-256 of each chunk, one after another
+ * @param hashes the concatenated SHA-256 of each chunk
  */
 public record Content(ContentId id, byte[] bytes, byte[] hashes) {
     /**
@@ -15,7 +15,7 @@ public record Content(ContentId id, byte[] bytes, byte[] hashes) {
     public static Content of(byte[] bytes) {
         if (bytes.length > ContentId.MAX_BYTES)
             throw new IllegalArgumentException(
-                    bytes.length + " bytes are refused: the limit is " + ContentId.MAX_BYTES);
+                    "payload is " + bytes.length + " bytes, the limit is " + ContentId.MAX_BYTES + " bytes");
         int chunks = Math.max(1, (bytes.length + ContentId.CHUNK_BYTES - 1) / ContentId.CHUNK_BYTES);
         byte[] hashes = new byte[ContentId.HASH_BYTES * chunks];
         for (int i = 0; i < chunks; i++) {

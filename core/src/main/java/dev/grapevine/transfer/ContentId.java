@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * Identifies a content by its size and the SHA-256 of its chunks' SHA-256. With the list of these hashes, a peer can
- * check every chunk.
+ * A content address: the size, and the SHA-256 of the list of chunk hashes. With that list a peer can verify every
+ * chunk.
  *
  * @param sizeBytes {@code 0..MAX_BYTES}
  */
 public record ContentId(int sizeBytes, long first, long second, long third, long fourth) {
-    /** The id of nothing. */
+    /** A placeholder id. */
     public static final ContentId NONE = new ContentId(0, 0, 0, 0, 0);
 
     /** Bytes of every chunk but the last. */
@@ -25,7 +25,7 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
 
     static final int HASH_BYTES = 32;
 
-    /** The id of a content of this size whose chunks have these hashes, one after another. */
+    /** Returns the id of content with this size and these concatenated chunk hashes. */
     static ContentId of(int sizeBytes, byte[] hashes) {
         ByteBuffer hash = ByteBuffer.wrap(sha256(hashes, 0, hashes.length));
         return new ContentId(sizeBytes, hash.getLong(), hash.getLong(), hash.getLong(), hash.getLong());
@@ -36,8 +36,8 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
             digest.update(bytes, from, length);
             return digest.digest();
-        } catch (NoSuchAlgorithmException never) {
-            throw new IllegalStateException("every JDK has SHA-256", never);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 
@@ -56,13 +56,13 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
         return Arrays.copyOfRange(bytes, index * CHUNK_BYTES, index * CHUNK_BYTES + chunkBytes(index));
     }
 
-    /** Passes the size as a varint and 32 bytes of hash. */
-    public ContentId pass(Fields f) {
-        return pass(f, f.varint(sizeBytes, 0, MAX_BYTES));
+    /** Visits the size as a varint, then the 32-byte hash. */
+    public ContentId visitFields(Fields f) {
+        return visitFields(f, f.varint(sizeBytes, 0, MAX_BYTES));
     }
 
-    /** Passes the hash alone. */
-    public ContentId pass(Fields f, int size) {
+    /** Visits only the hash. */
+    public ContentId visitFields(Fields f, int size) {
         return new ContentId(size, f.i64(first), f.i64(second), f.i64(third), f.i64(fourth));
     }
 

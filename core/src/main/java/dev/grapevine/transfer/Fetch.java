@@ -9,25 +9,25 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A content that this node is fetching. If a holder fails, the received chunks stay and the next holder continues. */
+/** A download in progress. If a holder fails, it resumes from the next one. */
 final class Fetch {
     private static final int MAX_HOLDERS = 16;
 
     final ContentId id;
     final List<Address> holders = new ArrayList<>(2); // to ask next
-    final List<Address> silent = new ArrayList<>(2); // no answer in time: asked again if nobody else is left
-    final Set<Address> lacking = new LinkedHashSet<>(); // answered that they lack it
-    final BitSet here = new BitSet(); // chunks
-    final BitSet requested = new BitSet(); // chunks that are here or were requested from the present holder
+    final List<Address> timedOut = new ArrayList<>(2); // retried if no other holder is left
+    final Set<Address> lacking = new LinkedHashSet<>(); // replied that they lack it
+    final BitSet received = new BitSet(); // chunks
+    final BitSet requested = new BitSet(); // chunks received, or requested from the current holder
 
     @Nullable
-    Address holder; // the one asked now
+    Address holder; // the current holder
 
     byte @Nullable [] hashes;
     private byte[] bytes = {}; // allocated after the first valid chunk
     boolean running; // counts against the budget
-    int window; // most chunks on their way; grows with each chunk from the present holder
-    int rounds; // through all holders without a single chunk
+    int window; // maximum chunks in flight; slow start per holder
+    int rounds; // passes through all holders without a single chunk
 
     Fetch(ContentId id) {
         this.id = id;
@@ -35,59 +35,59 @@ final class Fetch {
 
     void add(Address peer) {
         if (peer.equals(holder) || holders.contains(peer) || holders.size() >= MAX_HOLDERS) return;
-        silent.remove(peer);
+        timedOut.remove(peer);
         holders.add(peer);
     }
 
-    /** Continues with {@code peer}, and requests the missing chunks again. */
+    /** Switches to {@code peer}; the missing chunks will be requested again. */
     void requestFrom(Address peer) {
         holder = peer;
         window = 1;
         requested.clear();
-        requested.or(here);
+        requested.or(received);
     }
 
     /** Number of requested chunks that are missing. */
     int outstanding() {
-        return requested.cardinality() - here.cardinality();
+        return requested.cardinality() - received.cardinality();
     }
 
     boolean needsHashes() {
         return hashes == null && id.chunks() > 1;
     }
 
-    /** Stores the chunk at {@code index} if its hash is right. Returns whether it was. */
-    boolean take(int index, byte[] chunk) {
+    /** Verifies and stores the chunk at {@code index}. Returns whether it was valid. */
+    boolean accept(int index, byte[] chunk) {
         byte[] hash = ContentId.sha256(chunk, 0, chunk.length);
-        byte[] all = hashes;
+        byte[] expected = hashes;
         int at = ContentId.HASH_BYTES * index;
-        boolean fits = all == null
+        boolean valid = expected == null
                 ? id.chunks() == 1 && ContentId.of(id.sizeBytes(), hash).equals(id)
-                : Arrays.equals(hash, 0, hash.length, all, at, at + hash.length);
-        if (!fits) return false;
-        if (all == null) hashes = hash;
+                : Arrays.equals(hash, 0, hash.length, expected, at, at + hash.length);
+        if (!valid) return false;
+        if (expected == null) hashes = hash;
         if (bytes.length == 0) bytes = new byte[id.sizeBytes()];
         System.arraycopy(chunk, 0, bytes, index * ContentId.CHUNK_BYTES, chunk.length);
-        here.set(index);
+        received.set(index);
         requested.set(index);
         rounds = 0;
         return true;
     }
 
     byte @Nullable [] chunk(int index) {
-        return here.get(index) ? id.chunk(bytes, index) : null;
+        return received.get(index) ? id.chunk(bytes, index) : null;
     }
 
     /** The content; null until it is complete. */
     @Nullable
     Content content() {
-        return hashes == null || here.cardinality() < id.chunks() ? null : new Content(id, bytes, hashes);
+        return hashes == null || received.cardinality() < id.chunks() ? null : new Content(id, bytes, hashes);
     }
 
     /** Frees the memory. */
-    void forget() {
+    void discard() {
         bytes = new byte[0];
-        here.clear();
+        received.clear();
         requested.clear();
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Moves large contents between peers. A content's id is made of its hashes, and {@link
- * dev.grapevine.transfer.Transfers} fetches it chunk by chunk from peers that have it.
+ * Chunked, content-addressed transfer of large payloads between peers; see {@link
+ * dev.grapevine.transfer.ContentTransfer}.
  */
 @NullMarked
 package dev.grapevine.transfer;

@@ -4,10 +4,7 @@ import java.nio.ByteBuffer;
 
 /** A message that describes its own layout. */
 public interface Encodable {
-    /**
-     * Passes the fields of this message in their order on the wire. Returns this message, or the one that was read
-     * instead.
-     */
+    /** Visits this message's fields in wire order. Returns the decoded message when reading, otherwise an equal one. */
     Encodable visitFields(Fields f);
 
     /** The exact number of bytes that {@link #encode} writes. */

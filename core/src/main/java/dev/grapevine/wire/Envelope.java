@@ -17,57 +17,55 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The envelope around the messages of every packet: the protocol version, the cluster, and a checksum or seal.
- *
+ * The envelope of every packet: protocol version, cluster tag, and either a checksum or authenticated encryption.
  * <pre>
- * clear   0: 0x10 + flags   1..2: cluster tag   3..6: CRC-32C   7..: body
- * sealed  0: 0x18 + flags   1..2: cluster tag   3: key id   4..9: salt   10..21: nonce   22..: AES-256-GCM(body), 12 bytes of tag
+ * plaintext  0: 0x10 + flags   1..2: cluster tag   3..6: CRC-32C   7..: body
+ * encrypted  0: 0x18 + flags   1..2: cluster tag   3: key id   4..9: salt   10..21: nonce
+ *            22..: AES-256-GCM(body), 12-byte tag
  * </pre>
  *
- * The flags are the {@link Binding} (1, 2) and whether the body begins with an {@link Handshake} (4). The cluster
- * tag is the beginning of SHA-256(cluster name). The checksum covers the next four bytes of that hash, bytes 0 to 2 and
- * the body. The seal authenticates the whole hash, bytes 0 to 21, and eight bytes that are never sent. These eight
- * bytes bind the packet to its receiver or connection: without them nobody can open it.
+ * <p>The flags are the {@link Binding} (1, 2) and whether the body starts with a {@link Handshake} (4). The cluster tag
+ * is a prefix of SHA-256(cluster name). The checksum covers bytes 4 to 7 of that hash, header bytes 0 to 2, and the
+ * body. GCM's associated data are the whole hash, bytes 0 to 21, and eight bytes that are never sent. Those bind the
+ * packet to its receiver or connection: it cannot be decrypted anywhere else.
  *
- * <p>The salt stands for one process of the sender. Each salt has its own AES key, HMAC-SHA-256(key, salt). A nonce is
- * a counter and eight bytes that depend on the body; {@code docs/security.md} explains how often a nonce may repeat.
+ * <p>The salt identifies one process of the sender. Each salt has its own AES key, HMAC-SHA-256(key, salt). A nonce is
+ * a counter plus eight bytes derived from the body; {@code docs/security.md} analyzes nonce reuse.
  */
 public final class Envelope {
-    /** Bytes that a packet in clear adds to its body. */
     public static final int PLAINTEXT_OVERHEAD_BYTES = 7;
 
-    /** Bytes that a sealed packet adds to its body. */
     public static final int ENCRYPTED_OVERHEAD_BYTES = 34;
 
-    /** Bytes that a seal adds after the body. */
+    /** Size of the GCM tag that follows an encrypted body. */
     public static final int TAG_BYTES = 12;
 
-    /** To what a sealed packet is bound. */
+    /** What an encrypted packet is bound to. */
     public enum Binding {
-        /** To the identity of a member. */
+        /** The receiving member's identity. */
         MEMBER,
-        /** To nothing, since the sender does not know the identity at the address. Such a packet may be a replay. */
+        /** Nothing, because the sender does not know the receiver's identity yet. Such a packet may be a replay. */
         UNBOUND,
-        /** To the salt of the node whose packet this answers. */
+        /** The salt of the packet that it replies to. */
         REPLY,
-        /** To a place on one connection. */
+        /** A position in one TCP connection. */
         STREAM
     }
 
     private static final int VERSION = 0x10;
-    private static final int SEALED = 8;
-    private static final int INTRODUCED = 4;
+    private static final int ENCRYPTED_FLAG = 8;
+    private static final int HANDSHAKE_FLAG = 4;
     private static final int CHECKSUM_AT = 3;
     private static final int SALT_AT = 4;
     private static final int COUNTER_AT = 10;
-    private static final int SEALED_HEADER = 22;
-    private static final int GREETING_HEADER = 3;
+    private static final int ENCRYPTED_HEADER_BYTES = 22;
+    private static final int HELLO_HEADER_BYTES = 3;
     private static final int NONCE_BYTES = 12;
-    private static final int KEYS_KEPT = 256;
-    private static final Binding[] PURPOSES = Binding.values();
+    private static final int KEY_CACHE_SIZE = 256;
+    private static final Binding[] BINDINGS = Binding.values();
 
     /** The AES key derived for one salt. */
-    private record SaltKey(KeyRing.Key of, long salt, SecretKey secret) {}
+    private record SaltKey(KeyRing.Key master, long salt, SecretKey secret) {}
 
     private final byte[] clusterHash;
     private final short clusterTag;
@@ -75,20 +73,22 @@ public final class Envelope {
     private final long contentSeed;
     private final CRC32C crc = new CRC32C();
     private final byte[] nonce = new byte[NONCE_BYTES];
-    private final byte[] header = new byte[SEALED_HEADER + 8];
-    private final @Nullable SaltKey[] saltKeys; // of recent senders, each at an index given by its salt
+    private final byte[] header = new byte[ENCRYPTED_HEADER_BYTES + 8];
+    private final @Nullable SaltKey[] saltKeys; // direct-mapped cache of recent senders' keys, indexed by salt
     private @Nullable KeyRing keys;
     private @Nullable Cipher cipher;
-    private byte[] opened = new byte[0];
-    private ByteBuffer openedView = ByteBuffer.wrap(opened);
-    private ByteBuffer clearView = ByteBuffer.wrap(opened); // of the last packet's array: drivers reuse theirs
+    private byte[] decrypted = new byte[0];
+    private ByteBuffer decryptedView = ByteBuffer.wrap(decrypted);
+    private ByteBuffer plaintextView = ByteBuffer.wrap(decrypted); // wraps the last packet's array, which drivers reuse
     private long salt;
     private int salts;
     private int counter;
 
     /**
+     * Creates an envelope codec.
+     *
      * @param cluster the cluster's name
-     * @param keys null for packets in clear
+     * @param keys null for plaintext
      * @param secret 64 random bits, new for every process
      */
     public Envelope(String cluster, @Nullable KeyRing keys, long secret) {
@@ -97,11 +97,10 @@ public final class Envelope {
         this.keys = keys;
         this.secret = new ProcessSecret(secret);
         this.contentSeed = this.secret.derive(Purpose.NONCE, -1, 0, 0);
-        this.saltKeys = new SaltKey[keys == null ? 0 : KEYS_KEPT];
+        this.saltKeys = new SaltKey[keys == null ? 0 : KEY_CACHE_SIZE];
         renewSalt(0);
     }
 
-    /** Whether packets are sealed. */
     public boolean isEncrypted() {
         return keys != null;
     }
@@ -111,18 +110,18 @@ public final class Envelope {
         return secret;
     }
 
-    /** Uses other keys from the next packet on. This cannot turn sealing on or off. */
+    /** Changes the keyring from the next packet on. This cannot turn encryption on or off. */
     public void changeKeys(UnaryOperator<KeyRing> change) {
-        if (keys == null) throw new IllegalStateException("this cluster speaks in clear: it has no keys");
+        if (keys == null) throw new IllegalStateException("encryption is not enabled");
         keys = change.apply(keys);
     }
 
-    /** The ids of the keys, the sealing one first; empty in clear. */
+    /** Returns the key ids, primary first; empty for plaintext. */
     public List<Integer> keyIds() {
         return keys == null ? List.of() : keys.ids();
     }
 
-    /** The id of the key to seal with for a node that has the keys {@code others}; -1 in clear. */
+    /** Returns the id of the key to use for a peer that has the keys {@code others}; -1 for plaintext. */
     public int commonKeyId(List<Integer> others) {
         return keys == null ? -1 : keys.commonId(others);
     }
@@ -132,16 +131,19 @@ public final class Envelope {
         return keys == null ? PLAINTEXT_OVERHEAD_BYTES : ENCRYPTED_OVERHEAD_BYTES;
     }
 
-    /** Bytes before a body. */
+    /** Returns the number of bytes before the body. */
     public int headerBytes() {
-        return keys == null ? PLAINTEXT_OVERHEAD_BYTES : SEALED_HEADER;
+        return keys == null ? PLAINTEXT_OVERHEAD_BYTES : ENCRYPTED_HEADER_BYTES;
     }
 
     // ---- sending
 
-    /** Uses a new salt. Receivers treat the next packets as those of a new sender, whatever counters they have seen. */
-    public void renewSalt(long moment) {
-        salt = secret.derive(Purpose.SALT, ++salts, moment, 0) >>> 16;
+    /**
+     * Switches to a new salt. Receivers treat the following packets as coming from a new sender, with a fresh replay
+     * window.
+     */
+    public void renewSalt(long entropy) {
+        salt = secret.derive(Purpose.SALT, ++salts, entropy, 0) >>> 16;
         counter = 0;
     }
 
@@ -151,129 +153,127 @@ public final class Envelope {
     }
 
     /**
-     * Moves the position of a heap buffer to where the caller must write the body. Then the caller calls {@link
-     * #finishPacket}.
+     * Reserves space for the header in a heap buffer. The caller then writes the body and calls {@link #finishPacket}.
      */
     public void beginPacket(ByteBuffer packet) {
         packet.position(packet.position() + headerBytes());
     }
 
-    /** Completes the packet that starts at {@code start}, bound to nothing and without an introduction. */
+    /** Finishes the packet at {@code start}, bound to no identity and without a handshake. */
     public void finishPacket(ByteBuffer packet, int start) {
         finishPacket(packet, start, Binding.MEMBER, false, 0, -1);
     }
 
     /**
-     * Completes the packet that starts at {@code start} and whose body ends at the position, and moves the position to
+     * Finishes the packet that starts at {@code start} and whose body ends at the position, and moves the position to
      * its end.
      *
-     * @param introduced whether the body begins with an {@link Handshake}
-     * @param bond what the receiver must pass to {@link #body(ByteBuffer, long)}; ignored in clear
-     * @param keyId of the key to seal with; if there is no such key, the one in use
+     * @param hasHandshake whether the body starts with a {@link Handshake}
+     * @param boundTo what the receiver must pass to {@link #body(ByteBuffer, long)}; ignored for plaintext
+     * @param keyId the key to encrypt with; the primary key is used if there is no such key
      */
-    public void finishPacket(ByteBuffer packet, int start, Binding binding, boolean introduced, long bond, int keyId) {
+    public void finishPacket(ByteBuffer packet, int start, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         KeyRing ring = keys;
-        int first = VERSION | binding.ordinal() | (introduced ? INTRODUCED : 0);
-        packet.put(start, (byte) (ring == null ? first : first | SEALED)).putShort(start + 1, clusterTag);
+        int first = VERSION | binding.ordinal() | (hasHandshake ? HANDSHAKE_FLAG : 0);
+        packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG)).putShort(start + 1, clusterTag);
         if (ring == null) packet.putInt(start + CHECKSUM_AT, checksum(packet, start, packet.position()));
-        else seal(packet, start, ring.keyFor(keyId), bond);
+        else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
 
-    private void seal(ByteBuffer packet, int start, KeyRing.Key key, long bond) {
-        if (++counter == 0) { // all 2^32 values are used up
+    private void encrypt(ByteBuffer packet, int start, KeyRing.Key key, long boundTo) {
+        if (++counter == 0) { // the 32-bit counter wrapped
             renewSalt(0);
             counter = 1;
         }
         byte[] bytes = packet.array();
-        int body = start + SEALED_HEADER;
+        int body = start + ENCRYPTED_HEADER_BYTES;
         int at = packet.arrayOffset() + body;
         int length = packet.position() - body;
         long content = Hash.of(contentSeed, bytes, at, length);
         packet.put(start + 3, (byte) key.id()).putShort(start + SALT_AT, (short) (salt >>> 32));
         packet.putInt(start + SALT_AT + 2, (int) salt).putInt(start + COUNTER_AT, counter);
-        packet.putLong(start + COUNTER_AT + 4, secret.derive(Purpose.NONCE, counter, bond, content));
+        packet.putLong(start + COUNTER_AT + 4, secret.derive(Purpose.NONCE, counter, boundTo, content));
         try {
-            Cipher gcm = cipher(Cipher.ENCRYPT_MODE, key, packet, start, bond);
+            Cipher gcm = cipher(Cipher.ENCRYPT_MODE, key, packet, start, boundTo);
             packet.position(body + gcm.doFinal(bytes, at, length, bytes, at));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("sealing failed", e);
+            throw new IllegalStateException("encryption failed", e);
         }
     }
 
     // ---- receiving
 
     /**
-     * Reads to what a packet is bound.
+     * Reads a packet's binding.
      *
-     * @throws MalformedPacketException if it belongs to another cluster or has other protection
+     * @throws MalformedPacketException if its version, cluster or encryption setting differs
      */
     public Binding binding(ByteBuffer packet) {
-        Binding binding = start(packet);
+        Binding binding = checkHeader(packet);
         if (keys != null) Wire.require(packet, ENCRYPTED_OVERHEAD_BYTES);
         return binding;
     }
 
-    private Binding start(ByteBuffer packet) {
+    private Binding checkHeader(ByteBuffer packet) {
         int start = packet.position();
         Wire.require(packet, PLAINTEXT_OVERHEAD_BYTES);
         int first = packet.get(start);
         if ((first & 0xF0) != VERSION) throw new MalformedPacketException(Reason.UNKNOWN_VERSION, start);
         if (packet.getShort(start + 1) != clusterTag)
             throw new MalformedPacketException(Reason.OTHER_CLUSTER, start + 1);
-        if ((first & SEALED) == 0 != (keys == null))
+        if ((first & ENCRYPTED_FLAG) == 0 != (keys == null))
             throw new MalformedPacketException(Reason.ENCRYPTION_MISMATCH, start);
-        return PURPOSES[first & 3];
+        return BINDINGS[first & 3];
     }
 
-    /** Whether a packet claims this purpose. The packet need not be valid. */
+    /** Returns whether a packet's header claims this binding. The packet need not be valid. */
     public static boolean claimsBinding(ByteBuffer packet, Binding binding) {
         return (packet.get(packet.position()) & 3) == binding.ordinal();
     }
 
     /** Whether the body begins with an {@link Handshake}. */
     public boolean hasHandshake(ByteBuffer packet) {
-        return (packet.get(packet.position()) & INTRODUCED) != 0;
+        return (packet.get(packet.position()) & HANDSHAKE_FLAG) != 0;
     }
 
-    /** The sender's salt in a sealed packet. */
+    /** Returns the sender's salt in an encrypted packet. */
     public long salt(ByteBuffer packet) {
         return packet.getLong(packet.position() + SALT_AT) >>> 16;
     }
 
-    /** The counter of a sealed packet within its salt, unsigned, never 0. */
+    /** Returns an encrypted packet's counter within its salt: unsigned, never 0. */
     public int counter(ByteBuffer packet) {
         return packet.getInt(packet.position() + COUNTER_AT);
     }
 
-    /** The id of the key that sealed a packet. */
+    /** Returns the id of the key that encrypted a packet. */
     public int keyId(ByteBuffer packet) {
         return packet.get(packet.position() + 3) & 0xFF;
     }
 
-    /** A 64-bit number that identifies the sealed packet at {@code start}. */
+    /** Returns a 64-bit id of the encrypted packet at {@code start}. */
     public long packetId(ByteBuffer packet, int start) {
         return Hash.join(packet.getLong(start + SALT_AT), packet.getLong(start + COUNTER_AT + 2));
     }
 
-    /** Opens a packet that is bound to nothing or in clear. */
+    /** Returns the body of a plaintext or unbound packet. */
     public ByteBuffer body(ByteBuffer packet) {
         return body(packet, 0);
     }
 
     /**
-     * Checks a packet and returns its body between position and limit, valid until the next call. Does not change
-     * {@code packet}.
+     * Verifies a packet and returns its body, valid until the next call. Does not modify {@code packet}.
      *
-     * @param bond to what the packet must be bound
-     * @throws MalformedPacketException if the packet is damaged, forged, from another cluster, or has other protection
+     * @param boundTo what the packet must be bound to
+     * @throws MalformedPacketException if the packet is corrupt or forged, or its cluster or encryption setting differs
      */
-    public ByteBuffer body(ByteBuffer packet, long bond) {
+    public ByteBuffer body(ByteBuffer packet, long boundTo) {
         binding(packet);
         KeyRing ring = keys;
-        return ring == null ? clearBody(packet) : unseal(packet, ring, bond);
+        return ring == null ? plaintextBody(packet) : decrypt(packet, ring, boundTo);
     }
 
-    private ByteBuffer clearBody(ByteBuffer packet) {
+    private ByteBuffer plaintextBody(ByteBuffer packet) {
         int start = packet.position();
         if (packet.getInt(start + CHECKSUM_AT) != checksum(packet, start, packet.limit()))
             throw new MalformedPacketException(Reason.BAD_CHECKSUM, start + CHECKSUM_AT);
@@ -285,8 +285,8 @@ public final class Envelope {
 
     @SuppressWarnings("ReferenceEquality") // the identity of the array matters, not its contents
     private ByteBuffer viewOf(byte[] array) {
-        if (clearView.array() != array) clearView = ByteBuffer.wrap(array);
-        return clearView;
+        if (plaintextView.array() != array) plaintextView = ByteBuffer.wrap(array);
+        return plaintextView;
     }
 
     private int checksum(ByteBuffer packet, int start, int end) {
@@ -305,67 +305,64 @@ public final class Envelope {
         return (int) crc.getValue();
     }
 
-    private ByteBuffer unseal(ByteBuffer packet, KeyRing ring, long bond) {
+    private ByteBuffer decrypt(ByteBuffer packet, KeyRing ring, long boundTo) {
         int start = packet.position();
         int id = keyId(packet);
-        int length = packet.remaining() - SEALED_HEADER;
+        int length = packet.remaining() - ENCRYPTED_HEADER_BYTES;
         boolean known = false;
         for (KeyRing.Key key : ring.keys()) {
             if (key.id() != id) continue;
             known = true;
-            if (unseal(packet, start, length, key, bond))
-                return openedView.limit(length - TAG_BYTES).position(0);
+            if (decrypt(packet, start, length, key, boundTo))
+                return decryptedView.limit(length - TAG_BYTES).position(0);
         }
         throw new MalformedPacketException(known ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
     }
 
-    private boolean unseal(ByteBuffer packet, int start, int length, KeyRing.Key key, long bond) {
-        if (opened.length < length) {
-            opened = new byte[Math.max(2048, Integer.highestOneBit(length) << 1)];
-            openedView = ByteBuffer.wrap(opened);
+    private boolean decrypt(ByteBuffer packet, int start, int length, KeyRing.Key key, long boundTo) {
+        if (decrypted.length < length) {
+            decrypted = new byte[Math.max(2048, Integer.highestOneBit(length) << 1)];
+            decryptedView = ByteBuffer.wrap(decrypted);
         }
-        openedView.clear();
+        decryptedView.clear();
         try {
-            Cipher gcm = cipher(Cipher.DECRYPT_MODE, key, packet, start, bond);
+            Cipher gcm = cipher(Cipher.DECRYPT_MODE, key, packet, start, boundTo);
             if (packet.hasArray())
-                gcm.doFinal(packet.array(), packet.arrayOffset() + start + SEALED_HEADER, length, opened, 0);
-            else gcm.doFinal(packet.slice(start + SEALED_HEADER, length), openedView);
+                gcm.doFinal(packet.array(), packet.arrayOffset() + start + ENCRYPTED_HEADER_BYTES, length, decrypted, 0);
+            else gcm.doFinal(packet.slice(start + ENCRYPTED_HEADER_BYTES, length), decryptedView);
             return true;
         } catch (AEADBadTagException e) {
             return false;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("unsealing failed", e);
+            throw new IllegalStateException("decryption failed", e);
         } finally {
-            openedView.clear();
+            decryptedView.clear();
         }
     }
 
-    // ---- greetings
+    // ---- stream hello
 
-    /**
-     * The first message on an accepted connection: the start of a packet, a new number (8 bytes), and the ids of the
-     * keys.
-     */
-    public byte[] hello(long number) {
+    /** Returns the first message of an accepted connection: a packet prefix, an 8-byte nonce, and the key ids. */
+    public byte[] hello(long helloNonce) {
         List<Integer> ids = keyIds();
-        ByteBuffer hello = ByteBuffer.allocate(GREETING_HEADER + 8 + ids.size());
-        hello.put((byte) (VERSION | SEALED | Binding.STREAM.ordinal())).putShort(clusterTag);
-        hello.putLong(number);
+        ByteBuffer hello = ByteBuffer.allocate(HELLO_HEADER_BYTES + 8 + ids.size());
+        hello.put((byte) (VERSION | ENCRYPTED_FLAG | Binding.STREAM.ordinal())).putShort(clusterTag);
+        hello.putLong(helloNonce);
         for (int id : ids) hello.put((byte) id);
         return hello.array();
     }
 
-    /** Reads the number in a greeting. The ids of the keys remain in the buffer. */
+    /** Reads the nonce of a hello. The key ids remain in the buffer. */
     public long readHello(ByteBuffer hello) {
-        start(hello);
-        return Wire.i64(hello.position(hello.position() + GREETING_HEADER));
+        checkHeader(hello);
+        return Wire.i64(hello.position(hello.position() + HELLO_HEADER_BYTES));
     }
 
     // ---- both
 
-    // The platform's cipher allocates an engine for every packet, the only allocation on this path
+    // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path
     // (docs/performance.md).
-    private Cipher cipher(int mode, KeyRing.Key key, ByteBuffer packet, int start, long bond)
+    private Cipher cipher(int mode, KeyRing.Key key, ByteBuffer packet, int start, long boundTo)
             throws GeneralSecurityException {
         Cipher gcm = cipher;
         if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
@@ -373,22 +370,22 @@ public final class Envelope {
         long salt = packet.getLong(start + SALT_AT) >>> 16;
         gcm.init(mode, keyOf(key, salt), new GCMParameterSpec(TAG_BYTES * 8, nonce));
         gcm.updateAAD(clusterHash);
-        packet.get(start, header, 0, SEALED_HEADER);
-        ByteBuffer.wrap(header).putLong(SEALED_HEADER, bond);
+        packet.get(start, header, 0, ENCRYPTED_HEADER_BYTES);
+        ByteBuffer.wrap(header).putLong(ENCRYPTED_HEADER_BYTES, boundTo);
         gcm.updateAAD(header);
         return gcm;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a ring keeps its key objects
+    @SuppressWarnings("ReferenceEquality") // a keyring reuses its key instances
     private SecretKey keyOf(KeyRing.Key key, long salt) throws GeneralSecurityException {
-        int place = (int) Hash.mix(salt) & KEYS_KEPT - 1;
-        SaltKey kept = saltKeys[place];
-        if (kept != null && kept.salt == salt && kept.of == key) return kept.secret;
+        int slot = (int) Hash.mix(salt) & KEY_CACHE_SIZE - 1;
+        SaltKey cached = saltKeys[slot];
+        if (cached != null && cached.salt == salt && cached.master == key) return cached.secret;
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(key.secret());
-        SecretKey made = new SecretKeySpec(
+        SecretKey derived = new SecretKeySpec(
                 mac.doFinal(ByteBuffer.allocate(8).putLong(salt).array()), "AES");
-        saltKeys[place] = new SaltKey(key, salt, made);
-        return made;
+        saltKeys[slot] = new SaltKey(key, salt, derived);
+        return derived;
     }
 }

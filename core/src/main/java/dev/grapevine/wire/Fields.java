@@ -15,62 +15,61 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the fields of a message to or from its bytes, so that one description of a layout serves to measure, write and
- * read. Each method takes a value. It returns the same value, or the one that was read instead, which lies in the given
- * range. The length of what follows is checked before any memory is taken for it.
+ * A bidirectional codec: one description of a message's layout serves to measure, write and read it. Each method takes
+ * a value and returns it unchanged when writing, or returns the decoded, range-checked value when reading. Lengths are
+ * checked before anything is allocated.
  *
- * <p>Reading and writing are classes of their own. The JVM's compiler can put the code of two classes into a message, but
- * not of three, so measuring belongs to writing.
+ * <p>There are only two subclasses, with measuring folded into the writer, because the JIT inlines bimorphic call sites
+ * but not megamorphic ones.
  */
 public abstract sealed class Fields {
-    private static final int FIRST_BYTES = 256;
-    private static final int MOST_KEPT_BYTES = 1 << 18;
+    private static final int INITIAL_BYTES = 256;
+    private static final int MAX_RETAINED_BYTES = 1 << 18;
 
-    private @Nullable LinkedHashMap<Object, Integer> known; // numbers of the values written, see once
-    private @Nullable List<Object> read; // by number
+    private @Nullable LinkedHashMap<Object, Integer> internedIndexes; // index of each value written; see interned
+    private @Nullable List<Object> internedValues; // by index
 
-    /** Reads. */
+    /** Returns a reader of {@code from}. */
     public static Fields reader(ByteBuffer from) {
-        return new Reading(from);
+        return new Reader(from);
     }
 
-    /** Writes to a buffer with enough room. */
+    /** Returns a writer to a buffer that has enough room. */
     public static Fields writer(ByteBuffer to) {
-        return new Writing(to, false);
+        return new Writer(to, false);
     }
 
-    /** Writes to a buffer that grows, see {@link #toByteArray}. */
+    /** Returns a writer to a growing buffer; see {@link #toByteArray}. */
     public static Fields growingWriter() {
-        return new Writing(ByteBuffer.allocate(FIRST_BYTES), true);
+        return new Writer(ByteBuffer.allocate(INITIAL_BYTES), true);
     }
 
-    /** Only counts, see {@link #sizeBytes}. */
+    /** Returns a writer that only counts bytes; see {@link #sizeBytes}. */
     public static Fields sizer() {
-        return new Writing(null, false);
+        return new Writer(null, false);
     }
 
-    /** Counts the bytes of one message alone. */
+    /** Returns the encoded size of one message. */
     public int sizeOf(Encodable message) {
-        int before = sizeBytes();
-        known = null;
+        int previous = sizeBytes();
+        internedIndexes = null;
         message.visitFields(this);
-        return sizeBytes() - before;
+        return sizeBytes() - previous;
     }
 
-    /** Whether this reads. */
     public abstract boolean isReading();
 
-    /** The size of all fields so far if this only counts them; if it reads, of everything that there was to read. */
+    /** Returns the bytes counted so far or, for a reader, the size of its whole input. */
     public abstract int sizeBytes();
 
-    // ---- what was written to the growing buffer
+    // ---- growing writers
 
-    /** A copy of all bytes. */
+    /** Returns a copy of the bytes written. */
     public byte[] toByteArray() {
         return Arrays.copyOf(out(0).array(), position());
     }
 
-    /** All bytes without a copy, valid until the next change. */
+    /** Returns a view of the bytes written, valid until the next change. */
     public ByteBuffer asByteBuffer() {
         return ByteBuffer.wrap(out(0).array(), 0, position());
     }
@@ -80,11 +79,11 @@ public abstract sealed class Fields {
         other.put(out(0).array(), 0, position());
     }
 
-    /** Removes everything. */
+    /** Resets the writer. */
     public void clear() {
-        known = null;
-        // A single large message must not keep its memory for ever.
-        if (out(0).capacity() > MOST_KEPT_BYTES) write(ByteBuffer.allocate(FIRST_BYTES));
+        internedIndexes = null;
+        // Do not retain the buffer of one large message.
+        if (out(0).capacity() > MAX_RETAINED_BYTES) setBuffer(ByteBuffer.allocate(INITIAL_BYTES));
         else out(0).clear();
     }
 
@@ -93,148 +92,148 @@ public abstract sealed class Fields {
         return out(0).position();
     }
 
-    /** How many values have a number so far, see {@link #interned}. */
+    /** Returns the number of values {@linkplain #interned interned} so far. */
     public int internedCount() {
-        return known == null ? 0 : known.size();
+        return internedIndexes == null ? 0 : internedIndexes.size();
     }
 
-    /** Removes everything that was written after these two numbers were read. */
-    public void truncate(int position, int knownBefore) {
+    /** Rolls back to an earlier {@link #position} and {@link #internedCount}. */
+    public void truncate(int position, int internedCount) {
         out(0).position(position);
-        while (known != null && known.size() > knownBefore) known.pollLastEntry();
+        while (internedIndexes != null && internedIndexes.size() > internedCount) internedIndexes.pollLastEntry();
     }
 
-    /** The buffer to write to. It gets room for {@code more} bytes if it grows. */
+    /** Returns the output buffer, grown if necessary and possible to hold {@code more} bytes. */
     ByteBuffer out(int more) {
-        throw new IllegalStateException("this does not write");
+        throw new IllegalStateException("not a writer");
     }
 
-    void write(ByteBuffer other) {
-        throw new IllegalStateException("this does not write");
+    void setBuffer(ByteBuffer other) {
+        throw new IllegalStateException("not a writer");
     }
 
     // ---- checks
 
-    /** What a reader throws for bad bytes before its position. */
+    /** Returns the exception for malformed input before the current position. */
     public MalformedPacketException malformed(Reason reason) {
         return new MalformedPacketException(reason, 0);
     }
 
-    /** Refuses what was read if it does not fit together. */
-    public void check(boolean fits) {
-        if (!fits && isReading()) throw malformed(Reason.BAD_VALUE);
+    /** Throws if this is a reader and the decoded values are not {@code valid}. */
+    public void check(boolean valid) {
+        if (!valid && isReading()) throw malformed(Reason.BAD_VALUE);
     }
 
-    /** Refuses bytes that end before {@code bytes} more. Called before memory is taken for them. */
+    /** Throws if this is a reader with fewer than {@code bytes} remaining. Call it before allocating. */
     public void require(long bytes) {}
 
-    /** Whether more fields follow at the end of a message. */
+    /** Returns whether optional trailing fields follow: {@code value} when writing. */
     public boolean hasMore(boolean value) {
         return value;
     }
 
     // ---- numbers
 
-    /** One byte. */
+    /** Visits one byte. */
     public abstract int u8(int value, int min, int max);
 
-    /** One byte. */
+    /** Visits one byte. */
     public int u8(int value) {
         return u8(value, 0, 255);
     }
 
-    /** One byte, 0 or 1. */
+    /** Visits a boolean as one byte. */
     public boolean flag(boolean value) {
         return u8(value ? 1 : 0, 0, 1) == 1;
     }
 
-    /** The place of a constant, one byte. */
+    /** Visits an enum constant as its ordinal in one byte. */
     public <E extends Enum<E>> E enumValue(E value, List<E> all) {
         return all.get(u8(value.ordinal(), 0, all.size() - 1));
     }
 
-    /** Two bytes. */
+    /** Visits two bytes. */
     public short i16(short value) {
         return (short) (u8(value >>> 8 & 0xFF, 0, 255) << 8 | u8(value & 0xFF, 0, 255));
     }
 
-    /** Four bytes. */
+    /** Visits four bytes. */
     public abstract int i32(int value);
 
-    /** Six bytes, unsigned. */
+    /** Visits six bytes, unsigned. */
     public long u48(long value) {
         return (i16((short) (value >>> 32)) & 0xFFFFL) << 32 | i32((int) value) & 0xFFFF_FFFFL;
     }
 
-    /** Eight bytes. */
+    /** Visits eight bytes. */
     public abstract long i64(long value);
 
-    /** Eight bytes, at most this far from 0. */
-    public double f64(double value, double most) {
+    /** Visits a double whose magnitude is at most {@code maxMagnitude}. */
+    public double f64(double value, double maxMagnitude) {
         double passed = Double.longBitsToDouble(i64(Double.doubleToLongBits(value)));
-        check(Math.abs(passed) <= most);
+        check(Math.abs(passed) <= maxMagnitude);
         return passed;
     }
 
-    /** A varint. */
+    /** Visits a varint. */
     public abstract long varint(long value, long min, long max);
 
-    /** A varint. */
+    /** Visits a varint. */
     public int varint(int value, int min, int max) {
         return (int) varint((long) value, min, max);
     }
 
-    /** A varint of up to 63 bits. */
+    /** Visits a varint of up to 63 bits. */
     public long varint(long value) {
         return varint(value, 0, Long.MAX_VALUE);
     }
 
-    /** A varint in zigzag form, so that small negative numbers are short too. */
+    /** Visits a zigzag varint, in which small negative numbers are short too. */
     public long signed(long value) {
         varint(value << 1 ^ value >> 63, 0, Long.MAX_VALUE);
         return value;
     }
 
-    // ---- texts, bytes and addresses
+    // ---- strings, bytes and addresses
 
-    /** A text after its length in bytes. */
+    /** Visits a length-prefixed UTF-8 string. */
     public abstract String string(String value, int minBytes, int maxBytes);
 
-    /** Bytes after their number. */
+    /** Visits a length-prefixed byte array. */
     public byte[] bytes(byte[] value, int maxBytes) {
         return raw(value, varint(value.length, 0, maxBytes));
     }
 
-    /** Bytes whose number the reader knows. */
+    /** Visits a byte array whose length the reader already knows. */
     public abstract byte[] raw(byte[] value, int length);
 
-    /** The bytes between position and limit, which stay there. */
+    /** Writes the remaining bytes of {@code value} without consuming them. */
     public void copyRemaining(ByteBuffer value) {
         int length = value.remaining();
         ByteBuffer out = out(length);
         out.put(out.position(), value, value.position(), length).position(out.position() + length);
     }
 
-    /** An address. */
+    /** Visits an address. */
     public abstract Address address(Address value);
 
-    /** An address to which a node can send. */
+    /** Visits an address that can be sent to: neither a wildcard nor port 0. */
     public Address reachable(Address value) {
         Address passed = address(value);
         check(passed.port() != 0 && !passed.isWildcard());
         return passed;
     }
 
-    // ---- several values
+    // ---- collections
 
-    /** The number of values that follow, each of {@code leastBytes} or more. */
-    public int count(int value, int max, int leastBytes) {
+    /** Visits the count of the following elements, each of which takes at least {@code minBytes}. */
+    public int count(int value, int max, int minBytes) {
         int count = varint(value, 0, max);
-        require((long) count * leastBytes);
+        require((long) count * minBytes);
         return count;
     }
 
-    /** Four bytes for each number. */
+    /** Visits {@code count} ints of four bytes each. */
     public int[] ints(int[] values, int count) {
         require(4L * count);
         int[] passed = !isReading() ? values : new int[count];
@@ -242,7 +241,7 @@ public abstract sealed class Fields {
         return passed;
     }
 
-    /** Their number, and six bytes for each. */
+    /** Visits a count-prefixed array of 48-bit ids. */
     public long[] ids(long[] values, int max) {
         int count = count(values.length, max, 6);
         long[] passed = !isReading() ? values : new long[count];
@@ -250,7 +249,7 @@ public abstract sealed class Fields {
         return passed;
     }
 
-    /** Their number, and eight bytes for each. */
+    /** Visits a count-prefixed array of longs. */
     public long[] longs(long[] values, int max) {
         int count = count(values.length, max, 8);
         long[] passed = !isReading() ? values : new long[count];
@@ -258,76 +257,76 @@ public abstract sealed class Fields {
         return passed;
     }
 
-    /** A value that travels in full once, and later by its number. */
-    @SuppressWarnings("unchecked") // the numbers of one message stand for values of one type
-    public <T> T interned(T value, UnaryOperator<T> fully) {
+    /** Visits a value that is encoded in full the first time and as a back-reference after that. */
+    @SuppressWarnings("unchecked") // all interned values of one message have the same type
+    public <T> T interned(T value, UnaryOperator<T> codec) {
         if (isReading()) {
-            if (read == null) read = new ArrayList<>(2);
-            int number = varint(0, 0, read.size());
-            if (number < read.size()) return (T) read.get(number);
-            T next = fully.apply(value);
-            read.add(next);
+            if (internedValues == null) internedValues = new ArrayList<>(2);
+            int number = varint(0, 0, internedValues.size());
+            if (number < internedValues.size()) return (T) internedValues.get(number);
+            T next = codec.apply(value);
+            internedValues.add(next);
             return next;
         }
-        if (known == null) known = new LinkedHashMap<>(4);
-        int next = known.size();
-        Integer number = known.putIfAbsent(value, next);
+        if (internedIndexes == null) internedIndexes = new LinkedHashMap<>(4);
+        int next = internedIndexes.size();
+        Integer number = internedIndexes.putIfAbsent(value, next);
         varint(number == null ? next : number, 0, next);
-        return number == null ? fully.apply(value) : value;
+        return number == null ? codec.apply(value) : value;
     }
 
-    /** A list of a length that is known at its end. */
-    public <T> List<T> terminatedList(List<T> values, T example, UnaryOperator<T> each) {
+    /** Visits a list whose length is not known in advance: each element is preceded by a flag. */
+    public <T> List<T> terminatedList(List<T> values, T prototype, UnaryOperator<T> element) {
         List<T> passed = new ArrayList<>();
         while (flag(passed.size() < values.size()))
-            passed.add(each.apply(!isReading() ? values.get(passed.size()) : example));
+            passed.add(element.apply(!isReading() ? values.get(passed.size()) : prototype));
         return passed;
     }
 
-    /** A list, with {@code each} for one value; {@code example} is passed to it when this reads. */
-    public <T> List<T> list(List<T> values, int max, int leastBytes, T example, BiFunction<T, Fields, T> each) {
-        int count = count(values.size(), max, leastBytes);
+    /** Visits a count-prefixed list. When reading, {@code element} is called with {@code prototype}. */
+    public <T> List<T> list(List<T> values, int max, int minBytes, T prototype, BiFunction<T, Fields, T> element) {
+        int count = count(values.size(), max, minBytes);
         List<T> passed = !isReading() ? values : new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            T next = each.apply(!isReading() ? values.get(i) : example, this);
+            T next = element.apply(!isReading() ? values.get(i) : prototype, this);
             if (isReading()) passed.add(next);
         }
         return passed;
     }
 
-    /** A list of values that describe themselves; {@code example} reads the next one. */
-    @SuppressWarnings("unchecked") // a value returns one of its own type
-    public <T extends Encodable> List<T> list(List<T> values, int max, int leastBytes, T example) {
-        int count = count(values.size(), max, leastBytes);
+    /** Visits a count-prefixed list of {@link Encodable} values; {@code prototype} decodes them. */
+    @SuppressWarnings("unchecked") // visitFields returns the receiver's own type
+    public <T extends Encodable> List<T> list(List<T> values, int max, int minBytes, T prototype) {
+        int count = count(values.size(), max, minBytes);
         if (!isReading()) {
             for (int i = 0; i < count; i++) values.get(i).visitFields(this);
             return values;
         }
         List<T> read = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) read.add((T) example.visitFields(this));
+        for (int i = 0; i < count; i++) read.add((T) prototype.visitFields(this));
         return read;
     }
 
-    /** A list whose values depend on the one before; the first one follows the {@code example}. */
-    public <T> List<T> deltaList(List<T> values, int max, int leastBytes, T example, BinaryOperator<T> each) {
-        int count = count(values.size(), max, leastBytes);
+    /** Visits a delta-encoded list: each element depends on its predecessor, and the first on {@code prototype}. */
+    public <T> List<T> deltaList(List<T> values, int max, int minBytes, T prototype, BinaryOperator<T> element) {
+        int count = count(values.size(), max, minBytes);
         List<T> passed = !isReading() ? values : new ArrayList<>(count);
-        T before = example;
+        T previous = prototype;
         for (int i = 0; i < count; i++) {
-            T next = each.apply(!isReading() ? values.get(i) : example, before);
+            T next = element.apply(!isReading() ? values.get(i) : prototype, previous);
             if (isReading()) passed.add(next);
-            before = !isReading() ? values.get(i) : next;
+            previous = !isReading() ? values.get(i) : next;
         }
         return passed;
     }
 
-    /** Texts by key, in ascending order of the keys, so that equal maps have equal bytes. No key is empty. */
+    /** Visits a string map in ascending key order, which makes the encoding canonical. Keys must not be empty. */
     public Map<String, String> stringMap(Map<String, String> values, int max, int maxBytes) {
         int count = count(values.size(), max, 2);
         if (!isReading()) {
-            for (Map.Entry<String, String> each : values.entrySet()) {
-                string(each.getKey(), 1, maxBytes);
-                string(each.getValue(), 0, maxBytes);
+            for (Map.Entry<String, String> entry : values.entrySet()) {
+                string(entry.getKey(), 1, maxBytes);
+                string(entry.getValue(), 0, maxBytes);
             }
             return values;
         }
@@ -341,27 +340,27 @@ public abstract sealed class Fields {
     }
 
     /**
-     * The class of a value: its place among the examples, counted from 1. Returns the value, or the example of what
-     * follows. The caller passes the fields of that.
+     * Visits the type tag of a value: the 1-based index of its class among {@code prototypes}. Returns the value or,
+     * when reading, the matching prototype. The caller then visits its fields.
      */
-    public <T> T typeTag(T value, List<? extends T> examples) {
-        if (isReading()) return examples.get(u8(1, 1, examples.size()) - 1);
-        u8(typeTagOf(value, examples));
+    public <T> T typeTag(T value, List<? extends T> prototypes) {
+        if (isReading()) return prototypes.get(u8(1, 1, prototypes.size()) - 1);
+        u8(typeTagOf(value, prototypes));
         return value;
     }
 
-    /** The place of the value's class among the examples, counted from 1. */
-    public static int typeTagOf(Object value, List<?> examples) {
-        int kind = 0;
-        while (examples.get(kind).getClass() != value.getClass()) kind++;
-        return kind + 1;
+    /** Returns the 1-based index of the value's class among {@code prototypes}. */
+    public static int typeTagOf(Object value, List<?> prototypes) {
+        int index = 0;
+        while (prototypes.get(index).getClass() != value.getClass()) index++;
+        return index + 1;
     }
 
-    private static final class Reading extends Fields {
+    private static final class Reader extends Fields {
         private final ByteBuffer from;
         private final int sizeBytes;
 
-        Reading(ByteBuffer from) {
+        Reader(ByteBuffer from) {
             this.from = from;
             sizeBytes = from.remaining();
         }
@@ -444,12 +443,12 @@ public abstract sealed class Fields {
     }
 
     /** Writes, or only counts if there is no buffer. */
-    private static final class Writing extends Fields {
+    private static final class Writer extends Fields {
         private final boolean grows;
         private @Nullable ByteBuffer to;
         private int sizeBytes;
 
-        Writing(@Nullable ByteBuffer to, boolean grows) {
+        Writer(@Nullable ByteBuffer to, boolean grows) {
             this.to = to;
             this.grows = grows;
         }
@@ -465,14 +464,14 @@ public abstract sealed class Fields {
         }
 
         @Override
-        void write(ByteBuffer other) {
+        void setBuffer(ByteBuffer other) {
             to = other;
         }
 
         @Override
         ByteBuffer out(int more) {
             ByteBuffer out = to;
-            if (out == null) throw new IllegalStateException("this does not write");
+            if (out == null) throw new IllegalStateException("not a writer");
             if (grows && out.remaining() < more) {
                 int size = Math.max(out.capacity() * 2, out.position() + more);
                 to = out = ByteBuffer.allocate(size).put(out.flip());

@@ -4,13 +4,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Proves the addresses of two nodes to each other. It stands before the messages of a packet.
+ * A cookie exchange by which two nodes validate each other's addresses. It precedes the messages of a packet.
  *
- * @param echo the cookie that the receiver sent to this address, as proof; 0 for none
- * @param cookie for the receiver to send back; 0 for none
- * @param identity to which packets for this node are bound; 0 in clear
- * @param generation of this node, so that a later start replaces this; 0 in clear
- * @param keyIds of the keys that this node has
+ * @param echo the cookie that the receiver sent to this address; 0 for none
+ * @param cookie for the receiver to echo; 0 for none
+ * @param identity that packets for the sender must be bound to; 0 for plaintext
+ * @param generation of the sender, so that a restart supersedes this handshake; 0 for plaintext
+ * @param keyIds the sender's installed keys
  */
 public record Handshake(long echo, long cookie, long identity, long generation, List<Integer> keyIds)
         implements Encodable {
@@ -18,7 +18,7 @@ public record Handshake(long echo, long cookie, long identity, long generation, 
         keyIds = List.copyOf(keyIds);
     }
 
-    /** In clear there are no fields about keys. */
+    /** Visits the fields; plaintext handshakes have only the two cookies. */
     @Override
     public Handshake visitFields(Fields f) {
         long visitedEcho = f.i64(echo);
@@ -32,7 +32,7 @@ public record Handshake(long echo, long cookie, long identity, long generation, 
                 f.list(keyIds, KeyRing.MAX_KEYS, 1, 0, (id, fields) -> f.u8(id)));
     }
 
-    /** Reads an introduction. The messages remain in the buffer. */
+    /** Decodes a handshake. The messages remain in the buffer. */
     public static Handshake decode(ByteBuffer from, boolean encrypted) {
         Fields f = Fields.reader(from);
         Handshake read = new Handshake(0, 0, 0, 0, encrypted ? List.of(0) : List.of()).visitFields(f);

@@ -7,22 +7,22 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * 64-bit hashes that are equal on every node and in every JVM: FNV-1a over UTF-16 units and the finalizer of
- * SplitMix64. They are not cryptographic, since members of one cluster trust each other not to forge colliding keys.
+ * Non-cryptographic 64-bit hashes that are stable across nodes and JVMs: FNV-1a over UTF-16 units with the SplitMix64
+ * finalizer. Members are trusted not to craft collisions.
  */
 public final class Hash {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private Hash() {}
 
-    /** The hash of a text. */
+    /** Hashes a string. */
     public static long of(String text) {
         long hash = 0xCBF2_9CE4_8422_2325L;
         for (int i = 0, n = text.length(); i < n; i++) hash = (hash ^ text.charAt(i)) * 0x0000_0100_0000_01B3L;
         return mix(hash ^ text.length());
     }
 
-    /** The hash of {@code length} bytes. It multiplies them with one another and with the seed, sixteen at a time. */
+    /** Hashes {@code length} bytes with a seed, by multiply-and-fold over 16-byte blocks. */
     static long of(long seed, byte[] bytes, int from, int length) {
         long hash = mix(seed + length);
         int at = from;
@@ -47,19 +47,19 @@ public final class Hash {
         return mix(first * 31 + mix(second));
     }
 
-    /** Spreads each bit over all 64. */
+    /** Applies the SplitMix64 finalizer, which spreads each input bit over all 64. */
     public static long mix(long bits) {
         bits = (bits ^ bits >>> 30) * 0xBF58_476D_1CE4_E5B9L;
         bits = (bits ^ bits >>> 27) * 0x94D0_49BB_1331_11EBL;
         return bits ^ bits >>> 31;
     }
 
-    /** For the hashes that must be cryptographic. */
+    /** Returns a new SHA-256 digest. */
     static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

@@ -9,9 +9,9 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The keys of a cluster: one seals packets, and all open them. To change the key without losing a packet, {@linkplain
- * #install add} the new key on every node, then {@linkplain #use use} it on every node, then {@linkplain #remove remove}
- * the old one. Immutable.
+ * A cluster's encryption keys: the primary key encrypts, and all keys decrypt. To rotate without packet loss,
+ * {@linkplain #install install} the new key on every node, then {@linkplain #use use} it on every node, then
+ * {@linkplain #remove remove} the old one. Immutable.
  */
 public final class KeyRing {
     /** Bytes of a key: AES-256. */
@@ -29,24 +29,22 @@ public final class KeyRing {
         this.keys = List.copyOf(keys);
     }
 
-    /** A ring of one key. */
+    /** Returns a keyring with one key. */
     public static KeyRing of(byte[] key) {
         return new KeyRing(List.of(keyOf(key)));
     }
 
-    /**
-     * This ring with one more key, which opens packets but does not seal them yet. Adding a known key changes nothing.
-     */
+    /** Returns a copy that can also decrypt with {@code key}. Idempotent. */
     public KeyRing install(byte[] key) {
         Key added = keyOf(key);
         if (keys.contains(added)) return this;
-        if (keys.size() == MAX_KEYS) throw new IllegalArgumentException("a ring holds at most " + MAX_KEYS + " keys");
+        if (keys.size() == MAX_KEYS) throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys");
         List<Key> extended = new ArrayList<>(keys);
         extended.add(added);
         return new KeyRing(extended);
     }
 
-    /** This ring with {@code key} as the sealing one; refused if the ring does not have it. */
+    /** Returns a copy with {@code key} as the primary key; throws if it is not installed. */
     public KeyRing use(byte[] key) {
         Key primary = requireInstalled(key);
         List<Key> ordered = new ArrayList<>(keys);
@@ -55,10 +53,10 @@ public final class KeyRing {
         return new KeyRing(ordered);
     }
 
-    /** This ring without {@code key}; refused for the sealing key and for an unknown one. */
+    /** Returns a copy without {@code key}; throws if it is the primary key or not installed. */
     public KeyRing remove(byte[] key) {
         Key removed = requireInstalled(key);
-        if (keys.get(0).equals(removed)) throw new IllegalArgumentException("this key seals: use another one first");
+        if (keys.get(0).equals(removed)) throw new IllegalArgumentException("cannot remove the primary key: use another one first");
         List<Key> remaining = new ArrayList<>(keys);
         remaining.remove(removed);
         return new KeyRing(remaining);
@@ -69,20 +67,19 @@ public final class KeyRing {
         return keys.size();
     }
 
-    /** The ids of the keys on the wire, {@code 0..255}, the sealing one first. Ids are not secret. */
+    /** Returns the wire ids of the keys, {@code 0..255}, primary first. Ids are not secret. */
     public List<Integer> ids() {
         return keys.stream().map(Key::id).toList();
     }
 
-    /** The {@link #fingerprint} of each key, the sealing one first. */
+    /** Returns the {@link #fingerprint} of each key, primary first. */
     public List<Long> fingerprints() {
         return keys.stream().map(key -> fingerprint(key.secret().getEncoded())).toList();
     }
 
     /**
-     * A 64-bit name of a key for recordings, which does not reveal the key: the first eight bytes of SHA-256 over a
-     * constant and the key. An attacker can test guesses against it, as against any sealed packet, so keys must be
-     * random.
+     * Returns a 64-bit fingerprint that identifies a key in recordings: the first eight bytes of SHA-256 over a
+     * constant and the key. Like any encrypted packet, it allows offline guessing, so keys must be random.
      */
     public static long fingerprint(byte[] key) {
         MessageDigest sha = Hash.sha256();
@@ -94,13 +91,13 @@ public final class KeyRing {
         return keys;
     }
 
-    /** The first key with this id; if there is none, the sealing key. */
+    /** Returns the first key with this id, or else the primary key. */
     Key keyFor(int id) {
         for (Key key : keys) if (key.id() == id) return key;
         return keys.get(0);
     }
 
-    /** The id of the first key that is also in {@code others}; if there is none, that of the sealing key. */
+    /** Returns the id of the first key that is also in {@code others}, or else that of the primary key. */
     int commonId(List<Integer> others) {
         for (Key key : keys) if (others.contains(key.id())) return key.id();
         return keys.get(0).id();
@@ -109,13 +106,13 @@ public final class KeyRing {
     private Key requireInstalled(byte[] key) {
         Key installed = keyOf(key);
         if (!keys.contains(installed))
-            throw new IllegalArgumentException("the ring does not hold this key: add it first");
+            throw new IllegalArgumentException("key is not in the keyring: install it first");
         return installed;
     }
 
     private static Key keyOf(byte[] key) {
         if (key.length != KEY_BYTES)
-            throw new IllegalArgumentException("a key has " + KEY_BYTES + " bytes, not " + key.length);
+            throw new IllegalArgumentException("key must be " + KEY_BYTES + " bytes: " + key.length);
         return new Key(Hash.sha256().digest(key)[0] & 0xFF, new SecretKeySpec(key, "AES"));
     }
 }

@@ -15,7 +15,7 @@ public final class MalformedPacketException extends RuntimeException {
         TOO_LARGE,
         /** A value is outside its range. */
         BAD_VALUE,
-        /** A text is not valid UTF-8. */
+        /** A string is not valid UTF-8. */
         BAD_UTF8,
         /** This code does not know that protocol version. */
         UNKNOWN_VERSION,
@@ -23,23 +23,23 @@ public final class MalformedPacketException extends RuntimeException {
         OTHER_CLUSTER,
         /** The checksum does not match. */
         BAD_CHECKSUM,
-        /** This node does not have the key that sealed the packet. */
+        /** The packet's key is not installed on this node. */
         UNKNOWN_KEY,
         /**
-         * The seal is broken: the packet is forged, damaged, for another node, or sealed with another key of the same
-         * id.
+         * Authentication failed: the packet is forged, corrupt, for another node, or encrypted with a different key of
+         * the same id.
          */
         DECRYPTION_FAILED,
-        /** The packet arrived before, or is too old for this check. */
+        /** The packet is a duplicate, or older than the replay window. */
         REPLAYED,
-        /** The packet is in clear in a sealed cluster, or sealed in a clear one. */
+        /** The packet is plaintext in an encrypted cluster, or the reverse. */
         ENCRYPTION_MISMATCH
     }
 
     private final Reason reason;
     private final int offset;
 
-    /** @param offset of the bad bytes, from the start of the decoded buffer */
+    /** Creates the exception; {@code offset} locates the bad bytes in the decoded buffer. */
     public MalformedPacketException(Reason reason, int offset) {
         super(null, null, false, false);
         this.reason = reason;

@@ -4,16 +4,13 @@ import java.nio.ByteBuffer;
 import java.security.DigestException;
 import java.security.MessageDigest;
 
-/**
- * Derives numbers that nobody can guess without this secret's 64 random bits: SHA-256 over these bits and the purpose
- * of the number.
- */
+/** Derives unpredictable values from 64 secret random bits, by SHA-256 over the secret, a purpose and arguments. */
 public final class ProcessSecret {
-    /** The purpose of a number. Equal arguments give different numbers for different purposes. */
+    /** Provides domain separation: equal arguments give different values for different purposes. */
     public enum Purpose {
         /** Identifies one process of a sender in its packets. */
         SALT,
-        /** Seals one packet. */
+        /** Encrypts one packet. */
         NONCE,
         /** Proves that a node receives packets at its address. */
         COOKIE,
@@ -25,12 +22,12 @@ public final class ProcessSecret {
     private final byte[] digest = new byte[32];
     private final ByteBuffer input = ByteBuffer.allocate(33);
 
-    /** @param bits random and new for every process */
+    /** Creates the secret from bits that are random and new for every process. */
     public ProcessSecret(long bits) {
         input.putLong(bits);
     }
 
-    /** The number for this purpose and these arguments. */
+    /** Derives the value for this purpose and these arguments. */
     public long derive(Purpose purpose, long first, long second, long third) {
         input.position(8)
                 .put((byte) purpose.ordinal())
@@ -41,7 +38,7 @@ public final class ProcessSecret {
         try {
             sha.digest(digest, 0, digest.length);
         } catch (DigestException e) {
-            throw new IllegalStateException("SHA-256 has 32 bytes", e);
+            throw new IllegalStateException("unexpected SHA-256 digest length", e);
         }
         return ByteBuffer.wrap(digest).getLong();
     }

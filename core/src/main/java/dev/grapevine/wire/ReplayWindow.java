@@ -6,23 +6,23 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Detects replayed packets. For each sender it stores the newest counter and which of the {@value #WIDTH} before it
- * have arrived (RFC 4303, §3.4.3). Older packets count as replayed. So does a packet that a later one overtook more than
- * ten seconds ago, even if it arrives for the first time: somebody may have held it back. Each sender takes about 250 bytes.
+ * A sliding anti-replay window (RFC 4303, §3.4.3). For each sender it stores the highest counter and a bitmap of the
+ * {@value #WIDTH} before it; older packets count as replays. So does a packet that was overtaken more than ten seconds
+ * ago, even on first arrival, because an attacker may have delayed it. Takes about 250 bytes per sender.
  */
 public final class ReplayWindow {
-    /** How far packets may overtake each other. A sender counts its packets to all peers together. */
+    /** Maximum reordering distance. A sender uses one counter for all its peers. */
     static final int WIDTH = 1024;
 
-    private static final long MARK_NANOS = 5_000_000_000L;
+    private static final long CHECKPOINT_NANOS = 5_000_000_000L;
     private static final int WORDS = WIDTH / 64;
 
     private static final class Sender {
         final long[] arrived = new long[WORDS]; // bit b is counter b modulo WIDTH
         int newest;
-        int before; // newest at the latest mark
-        int tooLate; // newest at the mark before that; counters up to this one no longer count
-        long freshNanos; // when the sender last showed that it runs
+        int checkpoint; // newest at the last checkpoint
+        int floor; // newest at the checkpoint before; counters up to here are rejected
+        long freshNanos; // when the sender last proved liveness
 
         Sender(int counter, long nowNanos) {
             newest = counter;
@@ -38,22 +38,22 @@ public final class ReplayWindow {
     }
 
     private final Map<Long, Sender> senders = new LinkedHashMap<>(); // by salt
-    private long markedNanos;
+    private long checkpointNanos;
 
     /**
-     * Whether this packet arrives for the first time. Call this once per packet, after its seal was checked.
+     * Returns whether this packet is not a replay, and records it. Call once per packet, after authenticating it.
      *
      * @param salt of the sender
      * @param counter of the packet, unsigned, not 0
      */
     public boolean isNew(long salt, int counter, long nowNanos) {
         if (counter == 0) return false;
-        if (nowNanos - markedNanos >= MARK_NANOS) mark(nowNanos);
+        if (nowNanos - checkpointNanos >= CHECKPOINT_NANOS) checkpoint(nowNanos);
         Sender sender = senders.get(salt);
         if (sender == null) senders.put(salt, sender = new Sender(counter, nowNanos));
         else if (Integer.compareUnsigned(counter, sender.newest) > 0) sender.advance(counter);
         else if (Integer.compareUnsigned(sender.newest - counter, WIDTH) >= 0) return false;
-        if (Integer.compareUnsigned(counter, sender.tooLate) <= 0) return false;
+        if (Integer.compareUnsigned(counter, sender.floor) <= 0) return false;
         int word = counter >>> 6 & WORDS - 1;
         long bit = 1L << counter;
         if ((sender.arrived[word] & bit) != 0) return false;
@@ -61,21 +61,21 @@ public final class ReplayWindow {
         return true;
     }
 
-    private void mark(long nowNanos) {
-        for (Sender each : senders.values()) {
-            each.tooLate = nowNanos - markedNanos >= 2 * MARK_NANOS ? each.newest : each.before;
-            each.before = each.newest;
+    private void checkpoint(long nowNanos) {
+        for (Sender sender : senders.values()) {
+            sender.floor = nowNanos - checkpointNanos >= 2 * CHECKPOINT_NANOS ? sender.newest : sender.checkpoint;
+            sender.checkpoint = sender.newest;
         }
-        markedNanos = nowNanos;
+        checkpointNanos = nowNanos;
     }
 
-    /** When a packet of this sender last counted as fresh. {@link #isNew} must have seen the sender. */
+    /** Returns when this sender last proved liveness. {@link #isNew} must have seen the sender. */
     public long freshNanos(long salt) {
         return Objects.requireNonNull(senders.get(salt)).freshNanos;
     }
 
-    /** The latest packet of this sender counts as fresh. */
-    public void fresh(long salt, long nowNanos) {
+    /** Records that this sender has just proved liveness. */
+    public void markFresh(long salt, long nowNanos) {
         Objects.requireNonNull(senders.get(salt)).freshNanos = nowNanos;
     }
 
@@ -84,7 +84,7 @@ public final class ReplayWindow {
         return senders.size();
     }
 
-    /** Forgets all senders. The caller must make sure that no earlier packet can still be opened. */
+    /** Removes all senders. The caller must ensure that no earlier packet can still be decrypted. */
     public void clear() {
         senders.clear();
     }

@@ -9,8 +9,8 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads and writes values as bytes, big-endian. Each reader checks a length against its limit before it allocates
- * memory, and throws {@link MalformedPacketException}. Each writer has a method for its exact size.
+ * Big-endian encoding primitives. Readers check lengths against a limit before allocating and throw {@link
+ * MalformedPacketException}. Each writer has a method that returns its exact size.
  */
 public final class Wire {
     /** Bytes of the longest varint: 64 bits in groups of seven. */
@@ -88,7 +88,9 @@ public final class Wire {
         return varintSize(bytes) + bytes;
     }
 
-    /** Bytes of {@code text} in UTF-8. An unpaired surrogate counts as one byte, its replacement {@code ?}. */
+    /**
+     * Returns the UTF-8 length of {@code text}. An unpaired surrogate counts as one byte, its replacement {@code ?}.
+     */
     public static int utf8Size(String text) {
         int bytes = 0;
         for (int i = 0, n = text.length(); i < n; i++) {
@@ -103,7 +105,7 @@ public final class Wire {
         return bytes;
     }
 
-    /** Whether the text is valid in UTF-8, which excludes unpaired surrogates. */
+    /** Returns whether the string has no unpaired surrogates and can thus be encoded as UTF-8. */
     public static boolean isValidUnicode(String text) {
         for (int i = 0, n = text.length(); i < n; i++) {
             char c = text.charAt(i);
@@ -125,7 +127,7 @@ public final class Wire {
         to.put((byte) (c < 0x80 ? c : '?')); // an unpaired surrogate
     }
 
-    /** Reads a text that {@link #putString} wrote, of at most {@code maxBytes} bytes. */
+    /** Reads a string written by {@link #putString}, of at most {@code maxBytes} bytes. */
     public static String string(ByteBuffer from, int maxBytes) {
         int length = (int) varint(from, maxBytes);
         require(from, length);
@@ -133,7 +135,7 @@ public final class Wire {
         from.position(start + length);
         if (from.hasArray()) {
             String text = new String(from.array(), from.arrayOffset() + start, length, StandardCharsets.UTF_8);
-            if (text.indexOf('\uFFFD') < 0) return text; // which stands for bad bytes
+            if (text.indexOf('\uFFFD') < 0) return text; // U+FFFD may have replaced malformed bytes
         }
         try {
             CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder();

@@ -1,4 +1,4 @@
-/** Byte cursors, varints, checksums and sealed packets, without knowledge of any protocol. */
+/** Protocol-independent encoding: varints, checksums, packet encryption and replay protection. */
 @NullMarked
 package dev.grapevine.wire;
 

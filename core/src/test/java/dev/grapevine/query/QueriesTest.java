@@ -111,7 +111,7 @@ class QueriesTest {
         Cluster cluster = new Cluster(30);
         cluster.net.passes((from, to) -> to != 0); // without any reply, the asking node uses all its rounds
         assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // only its own
-        assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MOST_MESSAGES);
+        assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }
 
     @ParameterizedTest(name = "{0} members: {1} ms")

@@ -3,10 +3,10 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.rumor.RumorMessage.Copies;
-import dev.grapevine.rumor.RumorMessage.Copy;
+import dev.grapevine.rumor.RumorMessage.Payloads;
+import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
-import dev.grapevine.rumor.RumorMessage.Line;
+import dev.grapevine.rumor.RumorMessage.SourceRanges;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
 import dev.grapevine.wire.MalformedPacketException;
@@ -36,14 +36,14 @@ class RumorMessageTest {
 
     @Test
     void theBytesMatchTheDocumentedFormat() {
-        Line line = new Line(0x0102030405060708L, List.of(new Range(3, 302), new Range(305, 305)));
+        SourceRanges line = new SourceRanges(0x0102030405060708L, List.of(new Range(3, 302), new Range(305, 305)));
         String bytes = "0102030405060708" + "02" + "03" + "ab02" + "03" + "00";
         assertThat(hex(new Digest(true, false, true, 1, 2, List.of(line))))
                 .isEqualTo("01" + "05" + "0000000000000001" + "0000000000000002" + "01" + bytes);
         assertThat(hex(new Digest(false, true, false, Long.MIN_VALUE, Long.MAX_VALUE, List.of())))
                 .isEqualTo("01" + "0a" + "00");
         assertThat(hex(new Request(List.of(line)))).isEqualTo("02" + "01" + bytes);
-        assertThat(hex(new Copies(List.of(new Copy(1, 300, 7, 2, "a", new byte[] {9})))))
+        assertThat(hex(new Payloads(List.of(new Payload(1, 300, 7, 2, "a", new byte[] {9})))))
                 .isEqualTo("03" + "01" + "0000000000000001" + "ac02" + "07" + "02" + "0161" + "0109");
     }
 
@@ -83,7 +83,7 @@ class RumorMessageTest {
     void rangesBehaveLikeASetOfNumbers() {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(SEED);
         for (int run = 0; run < 500; run++) {
-            Ranges ranges = new Ranges();
+            RangeSet ranges = new RangeSet();
             boolean[] set = new boolean[102];
             for (int i = 0; i < 12; i++) {
                 int first = 1 + random.nextInt(100);
@@ -123,29 +123,29 @@ class RumorMessageTest {
             }
             case 1 -> new Request(lines(random));
             default -> {
-                List<Copy> copies = new ArrayList<>();
+                List<Payload> copies = new ArrayList<>();
                 for (int i = random.nextInt(4); i > 0; i--)
-                    copies.add(new Copy(
+                    copies.add(new Payload(
                             random.nextLong(),
                             1 + (random.nextLong() >>> 2 + random.nextInt(60)),
                             random.nextLong() >>> 1 + random.nextInt(60),
                             random.nextInt(RumorMessage.MAX_HOPS + 1),
                             "node" + random.nextInt(99),
                             new byte[random.nextInt(9)]));
-                yield new Copies(copies);
+                yield new Payloads(copies);
             }
         };
     }
 
-    private static List<Line> lines(RandomGenerator random) {
-        List<Line> lines = new ArrayList<>();
+    private static List<SourceRanges> lines(RandomGenerator random) {
+        List<SourceRanges> lines = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {
-            Ranges ranges = new Ranges();
+            RangeSet ranges = new RangeSet();
             for (int j = 1 + random.nextInt(4); j > 0; j--) {
                 long first = 1 + (random.nextLong() >>> 3 + random.nextInt(59));
                 ranges.add(new Range(first, first + random.nextInt(300)));
             }
-            lines.add(new Line(random.nextLong(), ranges.from(1)));
+            lines.add(new SourceRanges(random.nextLong(), ranges.from(1)));
         }
         return lines;
     }

@@ -29,7 +29,7 @@ final class RumorNet {
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void sent(int from, int to, RumorMessage message, int sizeBytes) {
-                if (message instanceof RumorMessage.Copies(var copies)) payloads += copies.size();
+                if (message instanceof RumorMessage.Payloads(var copies)) payloads += copies.size();
             }
 
             @Override

@@ -8,10 +8,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.rumor.RumorMessage.Copies;
-import dev.grapevine.rumor.RumorMessage.Copy;
+import dev.grapevine.rumor.RumorMessage.Payloads;
+import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
-import dev.grapevine.rumor.RumorMessage.Line;
+import dev.grapevine.rumor.RumorMessage.SourceRanges;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
 import java.util.ArrayList;
@@ -47,15 +47,15 @@ class RumorsTest {
         return handle(new Input.Received<>(from, message));
     }
 
-    private static Copy copy(long sequence, long ageMillis, int bytes) {
-        return new Copy(SOURCE, sequence, ageMillis, 5, "x", new byte[bytes]);
+    private static Payload copy(long sequence, long ageMillis, int bytes) {
+        return new Payload(SOURCE, sequence, ageMillis, 5, "x", new byte[bytes]);
     }
 
-    private static List<Line> lines(long first, long last) {
-        return List.of(new Line(SOURCE, List.of(new Range(first, last))));
+    private static List<SourceRanges> lines(long first, long last) {
+        return List.of(new SourceRanges(SOURCE, List.of(new Range(first, last))));
     }
 
-    private static Digest digest(boolean asks, boolean offers, boolean complete, List<Line> lines) {
+    private static Digest digest(boolean asks, boolean offers, boolean complete, List<SourceRanges> lines) {
         return new Digest(asks, offers, complete, Long.MIN_VALUE, Long.MAX_VALUE, lines);
     }
 
@@ -66,17 +66,17 @@ class RumorsTest {
     @Test
     void aRumorIsPublishedOnceWithItsSenderItsHopsAndTheTime() {
         three.net.run(42);
-        Copy copy = copy(1, 0, 3);
-        assertThat(receive(b, new Copies(List.of(copy))))
+        Payload copy = copy(1, 0, 3);
+        assertThat(receive(b, new Payloads(List.of(copy))))
                 .containsExactly(new Effect.Publish<>(new Rumor("25#1", copy.payload(), "x", b, 6, 42)));
-        assertThat(receive(c, new Copies(List.of(copy)))).isEmpty();
+        assertThat(receive(c, new Payloads(List.of(copy)))).isEmpty();
         assertThat(three.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
     }
 
     @Test
     void anOfferedRumorIsRequestedOnceAndAgainIfItDoesNotArrive() {
-        receive(b, new Copies(List.of(copy(3, 0, 3))));
-        RumorMessage wanted = new Request(List.of(new Line(SOURCE, List.of(new Range(1, 2), new Range(4, 5)))));
+        receive(b, new Payloads(List.of(copy(3, 0, 3))));
+        RumorMessage wanted = new Request(List.of(new SourceRanges(SOURCE, List.of(new Range(1, 2), new Range(4, 5)))));
         assertThat(receive(b, digest(false, true, false, lines(1, 5)))).containsExactly(send(b, wanted));
         assertThat(receive(c, digest(false, true, false, lines(1, 5)))).isEmpty();
         assertThat(receive(c, digest(false, true, false, lines(3, 3)))).isEmpty();
@@ -86,7 +86,7 @@ class RumorsTest {
 
     @Test
     void aRequestIsAnsweredWithTheStoredRumorsAndTheirAge() {
-        receive(b, new Copies(List.of(copy(1, 1_000, 3), copy(2, 1_000, 3))));
+        receive(b, new Payloads(List.of(copy(1, 1_000, 3), copy(2, 1_000, 3))));
         three.net.run(5_000_000_000L);
         Effect<RumorMessage> answer = receive(c, new Request(lines(2, 900))).getFirst();
         assertThat(answer)
@@ -94,8 +94,8 @@ class RumorsTest {
                         Effect.Send.class,
                         send -> assertThat(send.message())
                                 .isInstanceOfSatisfying(
-                                        Copies.class,
-                                        copies -> assertThat(copies.copies())
+                                        Payloads.class,
+                                        copies -> assertThat(copies.payloads())
                                                 .singleElement()
                                                 .satisfies(copy -> {
                                                     assertThat(copy.sequence()).isEqualTo(2);
@@ -107,7 +107,7 @@ class RumorsTest {
 
     @Test
     void aRequesterIsOfferedFreshRumorsOrAllThatItRequests() {
-        receive(b, new Copies(List.of(copy(1, 0, 3), copy(2, 0, 3))));
+        receive(b, new Payloads(List.of(copy(1, 0, 3), copy(2, 0, 3))));
         assertThat(receive(c, digest(true, false, false, List.of())))
                 .containsExactly(send(c, digest(false, true, false, lines(1, 2))));
         assertThat(receive(c, digest(true, false, false, lines(1, 1))))
@@ -123,7 +123,7 @@ class RumorsTest {
 
     @Test
     void aLargeRumorGoesByStreamAndATooLargeOneIsRefusedWithTheLimit() {
-        receive(b, new Copies(List.of(copy(1, 0, 5_000))));
+        receive(b, new Payloads(List.of(copy(1, 0, 5_000))));
         assertThat(receive(c, new Request(lines(1, 1))))
                 .singleElement()
                 .isInstanceOfSatisfying(
@@ -155,7 +155,7 @@ class RumorsTest {
 
     @Test
     void differentDigestsCauseFullComparisonsAndUselessOnesBecomeRare() {
-        receive(b, new Copies(List.of(copy(1, 0, 3))));
+        receive(b, new Payloads(List.of(copy(1, 0, 3))));
         int compared = 0;
         for (int period = 0; period < 1024; period++) {
             three.periods(1);
@@ -169,7 +169,7 @@ class RumorsTest {
     @Test
     void manySourcesAreComparedInDatagramsThatCoverThemAll() {
         for (int source = 1; source <= 500; source++)
-            receive(b, new Copies(List.of(new Copy(source * 1_000_003L, 1, 0, 0, "x", new byte[1]))));
+            receive(b, new Payloads(List.of(new Payload(source * 1_000_003L, 1, 0, 0, "x", new byte[1]))));
         three.periods(100);
         long low = Long.MIN_VALUE;
         int lines = 0;
@@ -179,7 +179,7 @@ class RumorsTest {
                     .isLessThanOrEqualTo(three.net.moment(0).maxDatagramBytes());
             assertThat(digest.low()).isEqualTo(low);
             low = digest.high() + 1;
-            lines += digest.lines().size();
+            lines += digest.sources().size();
         }
         assertThat(low).isEqualTo(Long.MIN_VALUE); // one more than the largest
         assertThat(lines).isEqualTo(500);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.stack.InitialSync.Had;
+import dev.grapevine.stack.InitialSync.ProtocolRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,9 +17,9 @@ class CatchUpTest {
     private final ProtocolNet<InitialSync.Message, InitialSync.Await, InitialSync> net = new ProtocolNet<>(
             InitialSync.Message::decode,
             (self, random) -> new InitialSync(
-                    () -> List.of(new Had(
+                    () -> List.of(new ProtocolRange(
                             40, new SequenceRange(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
-                    had -> had.mark().last() == 1),
+                    had -> had.range().last() == 1),
             3);
 
     @Test

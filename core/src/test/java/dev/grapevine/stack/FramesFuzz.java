@@ -27,8 +27,8 @@ public final class FramesFuzz {
         try {
             for (int at = 1; at < input.length; at += step) {
                 frames.add(ByteBuffer.wrap(input, at, Math.min(step, input.length - at)));
-                if (frames.heldBytes() > Math.max(2 * input.length, FrameDecoder.HEADER_BYTES + MAX + step))
-                    throw new AssertionError("holds " + frames.heldBytes() + " of " + input.length + " bytes");
+                if (frames.bufferedBytes() > Math.max(2 * input.length, FrameDecoder.HEADER_BYTES + MAX + step))
+                    throw new AssertionError("holds " + frames.bufferedBytes() + " of " + input.length + " bytes");
                 for (ByteBuffer packet; (packet = frames.next()) != null; ) {
                     byte[] copy = new byte[packet.remaining()];
                     packet.get(copy);

@@ -39,7 +39,7 @@ class FramesTest {
             }
         }
         assertThat(seen).containsExactly(1, 300, 2, 1000, 5, 5, 700);
-        assertThat(frames.heldBytes()).as("an idle stream costs nothing").isZero();
+        assertThat(frames.bufferedBytes()).as("an idle stream costs nothing").isZero();
     }
 
     @Test
@@ -57,6 +57,6 @@ class FramesTest {
         frames.add(ByteBuffer.allocate(4).putInt(1 << 30).flip());
         for (int i = 0; i < 100; i++) frames.add(ByteBuffer.allocate(10));
         assertThat(frames.next()).isNull();
-        assertThat(frames.heldBytes()).isLessThan(2_100);
+        assertThat(frames.bufferedBytes()).isLessThan(2_100);
     }
 }

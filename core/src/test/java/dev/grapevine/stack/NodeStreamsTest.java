@@ -45,25 +45,25 @@ class NodeStreamsTest {
     private final NodeStreams streams = new NodeStreams(
             new NodeStreams.Receiver() {
                 @Override
-                public boolean messages(ByteBuffer body, NodeStreams.Stream from) {
+                public boolean onPacket(ByteBuffer body, NodeStreams.Stream from) {
                     reports.add("messages of " + body.remaining() + " from " + from.peer);
                     return body.remaining() > 1;
                 }
 
                 @Override
-                public void probed(Membership.Input outcome) {
+                public void onProbeStream(Membership.Input outcome) {
                     if (outcome
                             instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
                         reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
                 }
 
                 @Override
-                public void broken(Address peer) {
+                public void onStreamFailed(Address peer) {
                     reports.add("broken " + peer);
                 }
 
                 @Override
-                public void bad(MalformedPacketException.Reason reason, Address from) {
+                public void onBadPacket(MalformedPacketException.Reason reason, Address from) {
                     reports.add("bad " + reason);
                 }
             },

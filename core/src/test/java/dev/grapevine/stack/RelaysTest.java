@@ -26,7 +26,7 @@ class RelaysTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 9, 50, 300})
     void everyMemberReceivesEachMessageOnceAndSoon(int nodes) {
-        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -41,7 +41,7 @@ class RelaysTest {
                 receivers.add(to);
             }
         });
-        net.ask(nodes / 2, new TreeBroadcast.SendToAll(33, new Number(5)));
+        net.ask(nodes / 2, new TreeBroadcast.Broadcast(33, new Number(5)));
         net.run(6_000_000); // six hops
         assertThat(receivers).hasSize(nodes - 1).doesNotHaveDuplicates().doesNotContain(nodes / 2);
     }
@@ -49,7 +49,7 @@ class RelaysTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MIN_VALUE})
     void aFalsePartOfTheRingCausesAtMostOneMessageToEachMember(long length) {
-        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -63,7 +63,7 @@ class RelaysTest {
 
     @Test
     void forgedMessagesCostEachNodeALimitedNumberOfBytesASecond() {
-        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
                 (self, random) -> new TreeBroadcast(2_000, true),
                 Long.getLong("grapevine.seed", 7));
@@ -83,7 +83,7 @@ class RelaysTest {
     /** A node announces another address. Until the others know it, they and the node disagree on its position. */
     @Test
     void aMessageEndsWhileMembersDisagreeOnAddresses() {
-        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.SendToAll, TreeBroadcast> net = new ProtocolNet<>(
+        ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
@@ -97,7 +97,7 @@ class RelaysTest {
                 assertThat(net.messages()).isLessThan(70 * 50);
             }
         });
-        for (int node = 0; node < 50; node++) net.ask(node, new TreeBroadcast.SendToAll(33, new Number(5)));
+        for (int node = 0; node < 50; node++) net.ask(node, new TreeBroadcast.Broadcast(33, new Number(5)));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }

@@ -44,10 +44,10 @@ class EntryTest {
                     ? nodes[node].context()
                     : states.get(random.nextInt(states.size())).context();
             nodes[node] = switch (random.nextInt(4)) {
-                case 0 -> nodes[node].removed(seen, ORIGINS.get(node), ++versions[node]);
+                case 0 -> nodes[node].afterDelete(seen, ORIGINS.get(node), ++versions[node]);
                 case 1 -> merge(nodes[node], nodes[random.nextInt(3)]);
                 default ->
-                    nodes[node].written(
+                    nodes[node].afterWrite(
                             seen,
                             new Sibling(
                                     ORIGINS.get(node), ++versions[node], random.nextInt(9), Value.of(new byte[] {1})));
@@ -78,12 +78,12 @@ class EntryTest {
     @Test
     void concurrentWritesAreSiblingsUntilAWriterHasSeenThem() {
         Entry a =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
         Entry b =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
+                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
         Entry both = merge(a, b);
         assertThat(both.siblings()).hasSize(2);
-        Entry replaced = both.written(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
+        Entry replaced = both.afterWrite(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
         assertThat(replaced.siblings()).extracting(Sibling::origin).containsExactly(ORIGINS.get(0), ORIGINS.get(2));
         assertThat(merge(replaced, both)).isEqualTo(replaced);
     }
@@ -91,9 +91,9 @@ class EntryTest {
     @Test
     void aWriteSurvivesARemovalThatDidNotSeeIt() {
         Entry a =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
-        Entry removed = a.removed(a.context(), ORIGINS.get(1), 1);
-        Entry rewritten = a.written(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
+                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry removed = a.afterDelete(a.context(), ORIGINS.get(1), 1);
+        Entry rewritten = a.afterWrite(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
         assertThat(merge(removed, a).isTombstone()).isTrue();
         assertThat(merge(removed, rewritten).siblings()).hasSize(1);
     }
@@ -105,11 +105,11 @@ class EntryTest {
         slow.wallClock(1_000_000);
         fast.wallClock(1_030_000);
         long first = fast.next();
-        slow.saw(first);
+        slow.observe(first);
         assertThat(slow.next()).isGreaterThan(first);
         fast.wallClock(9_000_000);
         long absurd = fast.next();
-        slow.saw(absurd);
+        slow.observe(absurd);
         assertThat(slow.next()).isLessThan(absurd);
     }
 }

@@ -60,7 +60,7 @@ final class History {
         Map<StateKey, Set<Dot>> shown = new TreeMap<>();
         store.entries().forEach((key, entry) -> {
             for (Sibling each : entry.siblings())
-                if (!each.value().isRemoval())
+                if (!each.value().isDelete())
                     shown.computeIfAbsent(key, none -> new HashSet<>()).add(new Dot(each.origin(), each.version()));
         });
         return shown;

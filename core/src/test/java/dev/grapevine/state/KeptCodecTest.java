@@ -26,9 +26,9 @@ class KeptCodecTest {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
         Sibling large = new Sibling(B, 5, 1L << 40, Value.of(new byte[5000]));
         Value absent = Value.absent(Content.of(new byte[6000]).id());
-        Sibling removal = new Sibling(A, 6, 1L << 40, Value.REMOVED);
+        Sibling removal = new Sibling(A, 6, 1L << 40, Value.DELETED);
         return List.of(
-                saved(StateKey.shared("mö", "short"), Entry.of(small)),
+                saved(StateKey.shared("mö", "short"), Entry.side(small)),
                 saved(
                         StateKey.shared("mx", "k"),
                         new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
@@ -56,11 +56,11 @@ class KeptCodecTest {
         for (Sibling each : kept.known().siblings())
             if (each.value().id() != null && each.value().isPresent())
                 items.add(new StorageRecord(
-                        KeptCodec.key(each.value().id()), each.value().bytes()));
-        items.add(new StorageRecord(KeptCodec.key(kept.key()), KeptCodec.value(kept)));
-        Restoring disk = new Restoring("a");
+                        StorageCodec.key(each.value().id()), each.value().bytes()));
+        items.add(new StorageRecord(StorageCodec.key(kept.key()), StorageCodec.value(kept)));
+        StateLoader disk = new StateLoader("a");
         disk.add(items, true);
-        assertThat(disk.isWhole()).isTrue();
+        assertThat(disk.isIntact()).isTrue();
         return disk.snapshot().items().getFirst();
     }
 
@@ -75,16 +75,16 @@ class KeptCodecTest {
     @ParameterizedTest
     @MethodSource("entries")
     void anEntryIsReadAsStoredAndADamagedOneIsRefused(Saved kept) {
-        byte[] key = KeptCodec.key(kept.key());
-        byte[] value = KeptCodec.value(kept);
+        byte[] key = StorageCodec.key(kept.key());
+        byte[] value = StorageCodec.value(kept);
         assertThat(read(kept)).isEqualTo(kept);
         int refused = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] badKey = random.nextInt(4) == 0 ? damaged(key) : key;
             byte[] badValue = damaged(value);
             try {
-                Saved read = KeptCodec.entry(badKey, badValue, kept);
-                assertThat(KeptCodec.entry(KeptCodec.key(read.key()), KeptCodec.value(read), kept))
+                Saved read = StorageCodec.entry(badKey, badValue, kept);
+                assertThat(StorageCodec.entry(StorageCodec.key(read.key()), StorageCodec.value(read), kept))
                         .isEqualTo(read);
             } catch (MalformedPacketException e) {
                 refused++;

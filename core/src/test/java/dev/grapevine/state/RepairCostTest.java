@@ -64,8 +64,8 @@ class RepairCostTest {
     private static long entryBytes(StateStore store) {
         long bytes = 0;
         for (var each : store.entries().entrySet())
-            bytes += KeptCodec.key(each.getKey()).length
-                    + KeptCodec.value(new Saved(each.getKey(), each.getValue(), Entry.ABSENT)).length
+            bytes += StorageCodec.key(each.getKey()).length
+                    + StorageCodec.value(new Saved(each.getKey(), each.getValue(), Entry.ABSENT)).length
                     - 8; // its table
         return bytes;
     }
@@ -125,7 +125,7 @@ class RepairCostTest {
                 if (i % 2 == 0) items.remove(at);
                 else if (changed)
                     items.set(
-                            at, saved(old.key(), old.known().written(old.known().context(), sibling)));
+                            at, saved(old.key(), old.known().afterWrite(old.known().context(), sibling)));
                 else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(by, i + 1), List.of(sibling))));
                 seen = seen.with(by, i + 1);
                 if (i % 2 == 0) collected = collected.with(by, i + 1);

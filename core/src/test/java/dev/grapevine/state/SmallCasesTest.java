@@ -2,7 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.state.DeltaPacker.Wanted;
+import dev.grapevine.state.DeltaPacker.Backlog;
 import dev.grapevine.state.StateMessage.Delta;
 import dev.grapevine.transfer.ContentId;
 import java.nio.ByteBuffer;
@@ -178,9 +178,9 @@ class SmallCasesTest {
                 fetch(arrived, node);
                 steps.add(arrived);
             }
-            if (!from.stores[node].garbage.isEmpty()) {
+            if (!from.stores[node].collector.isEmpty()) {
                 Case collected = from.copy(" n" + node + ", which sees nobody else, forgets");
-                collected.stores[node].garbage.collect(from.stores[node].garbage.cut(100));
+                collected.stores[node].collector.collect(from.stores[node].collector.cut(100));
                 steps.add(collected);
             }
         }
@@ -213,11 +213,11 @@ class SmallCasesTest {
     }
 
     private static List<Delta> pack(StateStore from, StateStore to, int messageBytes, int budgetBytes) {
-        List<Wanted> wanted = new ArrayList<>();
+        List<Backlog> wanted = new ArrayList<>();
         for (OriginLog log : from.logs.all()) {
             OriginLog theirs = to.logs.get(log.origin);
             long has = theirs == null ? 0 : theirs.clock;
-            if (log.clock > has || log.hasBeyond()) wanted.add(new Wanted(log, Math.min(has, log.clock)));
+            if (log.clock > has || log.hasBeyond()) wanted.add(new Backlog(log, Math.min(has, log.clock)));
         }
         if (wanted.isEmpty()) return List.of();
         List<Delta> carried = new ArrayList<>(); // in encoded form, without large values
@@ -234,14 +234,14 @@ class SmallCasesTest {
         for (Delta delta : deltas) {
             Set<StateKey> sent = new HashSet<>();
             for (Segment segment : delta.segments()) {
-                missed |= segment.forgotten() > to.logs.of(segment.origin()).complete;
+                missed |= segment.collected() > to.logs.of(segment.origin()).complete;
                 to.apply(segment, sent);
             }
         }
         return !missed;
     }
 
-    /** Applies what {@link Repairs} concludes from a comparison of all entries. */
+    /** Applies what {@link FullReconciliation} concludes from a comparison of all entries. */
     private static void compare(StateStore from, StateStore to) {
         VersionVector completed = from.logs.vector(Set.of(), log -> log.complete);
         TreeSet<StateKey> keys = new TreeSet<>();
@@ -250,7 +250,7 @@ class SmallCasesTest {
             keys.addAll(each.pending.keySet());
         }
         for (StateKey key : keys) to.reset(key, withoutBytes(from.known(key)), completed);
-        to.resetDone(completed, from.logs.vector(Set.of(), log -> log.collected));
+        to.finishReset(completed, from.logs.vector(Set.of(), log -> log.collected));
     }
 
     private static Entry withoutBytes(Entry entry) {
@@ -264,15 +264,15 @@ class SmallCasesTest {
     }
 
     private static void fetch(Case at, int node) {
-        for (ContentId missing : at.stores[node].contents.missing())
+        for (ContentId missing : at.stores[node].largeValues.missing())
             for (StateStore each : at.stores) {
-                Value there = each.contents.get(missing);
-                if (there != null) at.stores[node].arrived(missing, there);
+                Value there = each.largeValues.get(missing);
+                if (there != null) at.stores[node].onValueArrived(missing, there);
             }
     }
 
     private static boolean unsure(StateStore store) {
-        for (OriginLog log : store.logs.all()) if (log.isUnsure()) return true;
+        for (OriginLog log : store.logs.all()) if (log.mayHaveGap()) return true;
         return false;
     }
 

@@ -329,7 +329,7 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(1, StateCluster.settings(PERIOD), 1);
         StateKey key = cluster.fact(0, "key");
         cluster.put(0, key, text("new"));
-        List<StorageRecord> disk = List.of(new StorageRecord(KeptCodec.key(key), text("old")));
+        List<StorageRecord> disk = List.of(new StorageRecord(StorageCodec.key(key), text("old")));
         cluster.give(0, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
         assertThat(cluster.refusals).singleElement().asString().contains("before this node has any other");
         assertThat(cluster.nodes[0].store().get(key).latest().value().bytes()).isEqualTo(text("new"));
@@ -342,7 +342,7 @@ class StateClusterTest {
         cluster.restartFromDisk(0);
         cluster.put(2, key, text("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[2].store(), Garbage.SPARE);
+        StateStore old = Stores.copy(cluster.nodes[2].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(2, new StateStore());
         cluster.runFor(5 * SECOND);
         cluster.put(1, key, text("new"));
@@ -389,7 +389,7 @@ class StateClusterTest {
         cluster.put(0, key, text("old"));
         cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), text("kept"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
+        StateStore old = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -416,7 +416,7 @@ class StateClusterTest {
         StateKey other = StateKey.shared(Namespaces.multiValueMap("x"), "other");
         cluster.put(0, key, text("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[3].store(), Garbage.SPARE);
+        StateStore old = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -444,14 +444,14 @@ class StateClusterTest {
         cluster.remove(0, first);
         cluster.runFor(120 * SECOND);
         for (StateReplica node : cluster.nodes)
-            assertThat(node.store().logs.isPast(writer.hash(), 1)).isTrue();
+            assertThat(node.store().logs.isArchived(writer.hash(), 1)).isTrue();
         cluster.give(1, written(writer, 3, StateKey.shared("mx", "last")));
         assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive();
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
     }
 
     private static Input<StateMessage, StateCommand> written(Origin by, long version, StateKey key) {
-        Entry entry = Entry.of(new Sibling(by, version, 0, Value.of(text("value"))));
+        Entry entry = Entry.side(new Sibling(by, version, 0, Value.of(text("value"))));
         Segment only = new Segment(by, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
         return new Input.Received<>(StateCluster.address(0), new StateMessage.Delta(List.of(only), false));
     }
@@ -464,7 +464,7 @@ class StateClusterTest {
             StateKey key = cluster.fact(0, "fact " + i);
             byte[] value = ("value " + i).getBytes(StandardCharsets.UTF_8);
             cluster.put(0, key, value);
-            if (i < 1000) disk.add(new StorageRecord(KeptCodec.key(key), value)); // the last one is lost
+            if (i < 1000) disk.add(new StorageRecord(StorageCodec.key(key), value)); // the last one is lost
         }
         assertThat(cluster.runUntilConverged(120 * SECOND)).isGreaterThanOrEqualTo(0);
         cluster.crash(0);
@@ -527,7 +527,7 @@ class StateClusterTest {
                 for (Map.Entry<StateKey, Entry> each : node.store().entries().entrySet())
                     assertThat(each.getValue().isTombstone()
                                     && node.store().hasSeen(each.getValue().context()))
-                            .as("seed %d: %s of %s", seed, each, node.facts)
+                            .as("seed %d: %s of %s", seed, each, node.nodeState)
                             .isFalse();
         }
     }

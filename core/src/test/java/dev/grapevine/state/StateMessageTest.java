@@ -2,7 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.state.StateMessage.Mark;
+import dev.grapevine.state.StateMessage.OriginVersion;
 import dev.grapevine.state.reconcile.ReconcileMessage;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
@@ -26,7 +26,7 @@ class StateMessageTest {
         Sibling large = new Sibling(A, 4, 0, Value.of(new byte[5000]));
         Entry siblings = new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, stamped));
         Entry one = new Entry(VersionVector.of(A, 4), List.of(large));
-        Entry removed = new Entry(VersionVector.of(A, 6), List.of(new Sibling(A, 6, 1L << 40, Value.REMOVED)));
+        Entry removed = new Entry(VersionVector.of(A, 6), List.of(new Sibling(A, 6, 1L << 40, Value.DELETED)));
         Entry gone = new Entry(VersionVector.of(FACTS, 2), List.of());
         StateKey shared = StateKey.shared("mx", "k");
         StateKey fact = StateKey.nodeState("a", "role");
@@ -37,12 +37,12 @@ class StateMessageTest {
                 new KeyedEntry(shared, Entry.ABSENT));
         ContentId id = Content.of(new byte[5000]).id();
         return List.of(
-                new StateMessage.Summary(new int[] {-1}, 9, 5, 6, List.of(new Mark(1, 2, 0), new Mark(-3, 400, 9))),
+                new StateMessage.Summary(new int[] {-1}, 9, 5, 6, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
                 new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, 0, 0, List.of()),
                 new StateMessage.Rate(1000),
-                new StateMessage.Digests(4, List.of(0, 3), List.of(new Mark(5, 6, 0))),
-                new StateMessage.Digests(0, List.of(), List.of(new Mark(5, 0, 0))),
-                new StateMessage.Request(List.of(new Mark(5, 0, 0))),
+                new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
+                new StateMessage.Digests(0, List.of(), List.of(new OriginVersion(5, 0, 0))),
+                new StateMessage.Request(List.of(new OriginVersion(5, 0, 0))),
                 new StateMessage.Delta(
                         List.of(
                                 new Segment(
@@ -57,7 +57,7 @@ class StateMessageTest {
                                                 new Segment.Item(6, shared, null))),
                                 new Segment(FACTS, 0, 2, 0, 1, List.of(new Segment.Item(2, fact, gone)))),
                         true),
-                new StateMessage.Watch(3, 4, List.of(new Mark(1, 2, 0)), new byte[] {5}, true, 300),
+                new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), new byte[] {5}, true, 300),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
                 new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(fact, shared), new long[] {-3}),
                 new StateMessage.Entries(200, kept),
@@ -68,7 +68,7 @@ class StateMessageTest {
                         VersionVector.of(A, 3),
                         VersionVector.of(FACTS, 1),
                         VersionVector.of(A, 9)),
-                new StateMessage.Transfer(new TransferMessage.Ask(id, 0, 1, true)));
+                new StateMessage.Transfer(new TransferMessage.Request(id, 0, 1, true)));
     }
 
     @ParameterizedTest

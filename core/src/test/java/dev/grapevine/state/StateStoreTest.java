@@ -18,7 +18,7 @@ class StateStoreTest {
         here.put(HERE, KEY, null, Value.of(new byte[] {1}), 0);
         there.merge(KEY, here.known(KEY));
         here.remove(HERE, KEY, null);
-        assertThat(here.garbage.collect(here.garbage.cut(10))).isOne();
+        assertThat(here.collector.collect(here.collector.cut(10))).isOne();
         assertThat(here.known(KEY)).isEqualTo(Entry.ABSENT);
         long version = there.put(THERE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
         there.remove(THERE, KEY, VersionVector.EMPTY.with(THERE, version));
@@ -27,14 +27,14 @@ class StateStoreTest {
         here.merge(KEY, there.known(KEY));
 
         assertThat(here.known(KEY).isTombstone()).isTrue();
-        assertThat(here.renew(HERE)).isTrue();
+        assertThat(here.repeatDeletes(HERE)).isTrue();
         assertThat(here.known(KEY).context())
                 .as("the same past would mean the same values, and nothing to tell")
                 .isNotEqualTo(there.known(KEY).context());
         there.merge(KEY, here.known(KEY));
         assertThat(there.known(KEY)).isEqualTo(here.known(KEY));
-        assertThat(there.renew(THERE)).isFalse();
-        assertThat(here.renew(HERE)).isFalse();
+        assertThat(there.repeatDeletes(THERE)).isFalse();
+        assertThat(here.repeatDeletes(HERE)).isFalse();
     }
 
     @Test
@@ -45,7 +45,7 @@ class StateStoreTest {
         there.put(THERE, StateKey.shared("mx", "gone"), null, Value.of(new byte[] {2}), 0);
         Stores.snapshot(there).fill(here);
         there.remove(THERE, StateKey.shared("mx", "gone"), null);
-        there.garbage.collect(there.garbage.cut(10));
+        there.collector.collect(there.collector.cut(10));
         Value large = Value.of(new byte[5000]);
         there.put(THERE, KEY, null, large, 0);
         there.put(THERE, StateKey.shared("mx", "new"), null, Value.of(new byte[6000]), 0);
@@ -57,7 +57,7 @@ class StateStoreTest {
             StateKey key = StateKey.shared("mx", name);
             here.reset(key, carried(there.known(key)), Stores.snapshot(there).completed());
         }
-        here.resetDone(
+        here.finishReset(
                 Stores.snapshot(there).completed(), Stores.snapshot(there).collected());
 
         List<Snapshot.Saved> kept = new ArrayList<>();
@@ -73,9 +73,9 @@ class StateStoreTest {
         assertThat(anew.pending).isEqualTo(here.pending).hasSize(2);
         assertThat(anew.logs.hash()).isEqualTo(here.logs.hash()).isEqualTo(there.logs.hash());
         assertThat(anew.visibleVersion(THERE)).as("while values are missing").isLessThan(there.visibleVersion(THERE));
-        anew.arrived(large.id(), large);
+        anew.onValueArrived(large.id(), large);
         Value other = Value.of(new byte[6000]);
-        anew.arrived(other.id(), other);
+        anew.onValueArrived(other.id(), other);
         assertThat(anew.entries()).isEqualTo(there.entries());
         assertThat(anew.visibleVersion(THERE)).isEqualTo(there.visibleVersion(THERE));
     }

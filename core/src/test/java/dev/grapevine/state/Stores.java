@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** What tests do with a whole store. */
 final class Stores {
-    private static final Set<Class<?>> PARTS = Set.of(Shown.class, OriginLogs.class, Contents.class, Garbage.class);
+    private static final Set<Class<?>> PARTS = Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private Stores() {}
@@ -23,7 +23,7 @@ final class Stores {
     static Snapshot snapshot(StateStore store) {
         List<Saved> items = new ArrayList<>();
         store.entries().forEach((key, entry) -> {
-            if (!store.shown.isInherited(key)) items.add(new Saved(key, store.known(key), entry));
+            if (!store.visible.isInherited(key)) items.add(new Saved(key, store.known(key), entry));
         });
         store.pending.forEach((key, entry) -> {
             if (store.get(key) == null) items.add(new Saved(key, entry, Entry.ABSENT));
@@ -46,7 +46,7 @@ final class Stores {
         } catch (IllegalAccessException e) {
             throw new LinkageError("a field of the store is closed", e);
         }
-        copy.shown.changes.clear();
+        copy.visible.changes.clear();
         return copy;
     }
 
@@ -62,7 +62,7 @@ final class Stores {
             else if (value instanceof Map<?, ?> all) {
                 Map<Object, Object> into = (Map<Object, Object>) field.get(to);
                 into.putAll(all);
-                if (from instanceof OriginLogs) into.replaceAll((key, each) -> copies.getOrDefault(each, each));
+                if (from instanceof OriginLogRegistry) into.replaceAll((key, each) -> copies.getOrDefault(each, each));
             } else if (PARTS.contains(value.getClass())) copyFields(value, field.get(to), copies);
         }
     }

@@ -9,51 +9,51 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HealthTest {
-    private static Health health() {
-        return new Turn(MembershipSettings.of(Profile.LAN), Members.member(0), Members.random(1)).health;
+    private static LocalHealth health() {
+        return new MembershipContext(MembershipSettings.of(Profile.LAN), Members.member(0), Members.random(1)).health;
     }
 
     @Test
     void theScoreStaysWithinItsBoundsAndStretchesTimes() {
-        Health health = health();
-        health.better();
+        LocalHealth health = health();
+        health.decrement();
         assertThat(health.score()).isZero();
-        assertThat(health.stretch(1_000)).isEqualTo(1_000);
-        health.worse(3);
-        assertThat(health.stretch(1_000)).isEqualTo(4_000);
-        health.worse(100);
-        assertThat(health.stretch(1_000)).isEqualTo(9_000); // 9 s at S = 8, as in the paper
-        health.better();
+        assertThat(health.scale(1_000)).isEqualTo(1_000);
+        health.increment(3);
+        assertThat(health.scale(1_000)).isEqualTo(4_000);
+        health.increment(100);
+        assertThat(health.scale(1_000)).isEqualTo(9_000); // 9 s at S = 8, as in the paper
+        health.decrement();
         assertThat(health.score()).isEqualTo(7);
     }
 
     @Test
     void theLongestTimeoutHoldsBeforeTheFirstMeasurement() {
-        assertThat(new RoundTrip().timeoutNanos(0, 10, 500)).isEqualTo(500);
+        assertThat(new RttEstimator().timeoutNanos(0, 10, 500)).isEqualTo(500);
     }
 
     // RFC 6298 §2 worked by hand: SRTT 100, RTTVAR 50; then 180 gives RTTVAR 50 + (80-50)/4 = 57, SRTT 110.
     @ParameterizedTest(name = "a member at {0} of bounds {1}..{2}: {3}")
     @CsvSource({"0, 1, 10000, 338", "200, 1, 10000, 428", "0, 400, 10000, 400", "0, 1, 300, 300"})
     void theTimeoutIsSmoothedPlusFourDeviationsWithinItsBounds(long own, long min, long max, long timeout) {
-        RoundTrip roundTrip = new RoundTrip();
-        roundTrip.measured(100);
-        roundTrip.measured(180);
+        RttEstimator roundTrip = new RttEstimator();
+        roundTrip.addSample(100);
+        roundTrip.addSample(180);
         assertThat(roundTrip.timeoutNanos(own, min, max)).isEqualTo(timeout);
     }
 
     @Test
     void aMembersOwnRoundTripIsSmoothedInMicrosecondsAndNeverZero() {
-        assertThat(RoundTrip.smooth(0, 800_000)).isEqualTo(800);
-        assertThat(RoundTrip.smooth(800, 1_600_000)).isEqualTo(900);
-        assertThat(RoundTrip.smooth(0, 0)).isEqualTo(1);
-        assertThat(RoundTrip.smooth(1, 0)).isEqualTo(1);
-        assertThat(RoundTrip.smooth(0, Long.MAX_VALUE)).isEqualTo(Integer.MAX_VALUE);
+        assertThat(RttEstimator.smooth(0, 800_000)).isEqualTo(800);
+        assertThat(RttEstimator.smooth(800, 1_600_000)).isEqualTo(900);
+        assertThat(RttEstimator.smooth(0, 0)).isEqualTo(1);
+        assertThat(RttEstimator.smooth(1, 0)).isEqualTo(1);
+        assertThat(RttEstimator.smooth(0, Long.MAX_VALUE)).isEqualTo(Integer.MAX_VALUE);
     }
 
     @Test
     void aNegativePenaltyIsRefused() {
-        org.assertj.core.api.Assertions.assertThatThrownBy(() -> health().worse(-1))
+        org.assertj.core.api.Assertions.assertThatThrownBy(() -> health().increment(-1))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

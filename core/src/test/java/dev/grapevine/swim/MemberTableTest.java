@@ -27,7 +27,7 @@ class MemberTableTest {
         for (int step = 0; step < 20_000; step++) {
             int id = random.nextInt(300);
             assertThat(table.member("n" + id)).isEqualTo(model.get("n" + id));
-            Entry entry = random.nextInt(5) == 0 ? null : table.entry("n" + id);
+            MemberState entry = random.nextInt(5) == 0 ? null : table.state("n" + id);
             Member next = member(id, 1000, random.nextInt(9), Status.values()[random.nextInt(4)]);
             if (table.row(next.name()) < 0) {
                 table.add(next, Members.NOW);
@@ -50,7 +50,7 @@ class MemberTableTest {
         assertThat(table.size()).isEqualTo(model.size());
         assertThat(table.live())
                 .isEqualTo((int) model.values().stream().filter(Member::isLive).count());
-        assertThat(table.entries(Status.SUSPECT)).hasSize(count(model, Status.SUSPECT));
+        assertThat(table.states(Status.SUSPECT)).hasSize(count(model, Status.SUSPECT));
         assertThat(table.failed()).isEqualTo(count(model, Status.FAILED));
         int digest = 0;
         for (Member member : model.values()) if (member.status() != Status.LEFT) digest ^= member.versionHash();
@@ -58,12 +58,12 @@ class MemberTableTest {
         Set<Member> rows = new HashSet<>();
         for (int i = 0; i < table.size(); i++) {
             assertThat(table.row(table.member(i).name())).isEqualTo(i);
-            assertThat(table.entry(i).row).isEqualTo(i);
-            assertThat(table.entry(i).member).isSameAs(table.member(i));
+            assertThat(table.state(i).row).isEqualTo(i);
+            assertThat(table.state(i).member).isSameAs(table.member(i));
             rows.add(table.member(i));
         }
         assertThat(rows).isEqualTo(new HashSet<>(model.values()));
-        for (int bits = Digests.MIN_BITS; bits <= 10; bits += 3) everyMemberStandsInItsBucket(table, bits);
+        for (int bits = TableDigest.MIN_BITS; bits <= 10; bits += 3) everyMemberStandsInItsBucket(table, bits);
     }
 
     private static void everyMemberStandsInItsBucket(MemberTable table, int bits) {
@@ -73,7 +73,7 @@ class MemberTableTest {
             int[] rows = table.between(from, from + (-1L >>> bits));
             assertThat(rows).doesNotHaveDuplicates();
             for (int row : rows)
-                assertThat(Digests.bucket(table.hash(row), bits)).isEqualTo(bucket);
+                assertThat(TableDigest.bucket(table.hash(row), bits)).isEqualTo(bucket);
             found += rows.length;
         }
         assertThat(found).isEqualTo(table.size());
@@ -87,8 +87,8 @@ class MemberTableTest {
     @ValueSource(ints = {1, 3, 8, 30, 57, 58, 100})
     void aSampleIsDistinctLiveAndUniform(int wanted) {
         MemberTable table = new MemberTable();
-        List<Entry> entries = new ArrayList<>();
-        for (int i = 0; i < 60; i++) entries.add(table.entry(table.add(member(i), Members.NOW)));
+        List<MemberState> entries = new ArrayList<>();
+        for (int i = 0; i < 60; i++) entries.add(table.state(table.add(member(i), Members.NOW)));
         for (int i = 60; i < 75; i++)
             table.add(member(i, 1000, 0, i % 2 == 0 ? Status.FAILED : Status.LEFT), Members.NOW);
         RandomGenerator random = random(wanted);
@@ -111,7 +111,7 @@ class MemberTableTest {
     @Test
     void aFailureChangesTheDigestAndASuspicionDoesNot() {
         MemberTable table = new MemberTable();
-        Entry entry = table.entry(table.add(member(1), Members.NOW));
+        MemberState entry = table.state(table.add(member(1), Members.NOW));
         int alive = table.digest();
         table.update(entry, member(1, 1000, 0, Status.SUSPECT));
         assertThat(table.digest()).isEqualTo(alive);

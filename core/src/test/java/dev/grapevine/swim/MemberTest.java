@@ -87,10 +87,10 @@ class MemberTest {
         int[] buckets = new int[256];
         for (int i = 0; i < 100_000; i++) {
             Member member = member(i);
-            tags.add(Digests.nameTag(Member.hash(member.name())));
+            tags.add(TableDigest.nameTag(Member.hash(member.name())));
             versions.add(member.versionHash());
             identities.add(member.identityTag());
-            buckets[Digests.bucket(Member.hash(member.name()), 8)]++;
+            buckets[TableDigest.bucket(Member.hash(member.name()), 8)]++;
         }
         // The birthday bound gives 10^10/2/2^32 = 1.16 expected collisions of 32 bits; more than 8 have probability
         // 1e-6.
@@ -104,11 +104,11 @@ class MemberTest {
 
     @Test
     void bucketsGrowWithTheClusterSoThatFewMembersShareOne() {
-        assertThat(Digests.bits(1)).isEqualTo(4);
-        assertThat(Digests.bits(127)).isEqualTo(4);
-        assertThat(Digests.bits(128)).isEqualTo(5);
-        assertThat(Digests.bits(1_000)).isEqualTo(7);
-        assertThat(Digests.bits(1_000_000)).isEqualTo(Digests.MAX_BITS);
+        assertThat(TableDigest.bits(1)).isEqualTo(4);
+        assertThat(TableDigest.bits(127)).isEqualTo(4);
+        assertThat(TableDigest.bits(128)).isEqualTo(5);
+        assertThat(TableDigest.bits(1_000)).isEqualTo(7);
+        assertThat(TableDigest.bits(1_000_000)).isEqualTo(TableDigest.MAX_BITS);
     }
 
     @Test
@@ -116,9 +116,9 @@ class MemberTest {
         MemberTable table = new MemberTable();
         for (int i = 0; i < 40; i++) table.add(member(i, 1000, 0, Status.values()[i % 4]), Members.NOW);
         int sum = 0;
-        for (int bucket : Digests.buckets(table, 4)) sum ^= bucket;
+        for (int bucket : TableDigest.buckets(table, 4)) sum ^= bucket;
         assertThat(sum).isEqualTo(table.digest());
-        assertThat(Digests.buckets(new MemberTable(), 4)).containsOnly(0).hasSize(16);
+        assertThat(TableDigest.buckets(new MemberTable(), 4)).containsOnly(0).hasSize(16);
     }
 
     // ---- tags ----
@@ -143,7 +143,7 @@ class MemberTest {
         Member member = named("näme").withTags(Tags.of(Map.of("role", "db")), Member.MAX_INCARNATION);
         Fields out = Fields.growingWriter();
         new Message.MemberRecord(member).visitFields(out);
-        assertThat(MessageFields.sizeBytes(member)).isEqualTo(out.position());
+        assertThat(MessageCodec.sizeBytes(member)).isEqualTo(out.position());
     }
 
     @Test

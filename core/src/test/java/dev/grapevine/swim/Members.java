@@ -10,7 +10,7 @@ import java.util.random.RandomGeneratorFactory;
 /** Members for tests: {@code n7} lives at 10.0.0.7:7000, generation 1000. */
 public final class Members {
     /** For rows in a table without membership. */
-    static final Learned NOW = new Learned(0, null, 0);
+    static final Provenance NOW = new Provenance(0, null, 0);
 
     private Members() {}
 

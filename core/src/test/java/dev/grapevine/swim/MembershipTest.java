@@ -473,7 +473,7 @@ class MembershipTest {
         assertThat(messages(asked, Message.Announce.class)).isEmpty();
         now += 40 * MS;
         assertThat(receive(1, new Message.Ack(probed(asked, 1), node.digest())))
-                .contains(send(30, new Message.NameConflict(member(1), Self.IN_COMPANY_MILLIS + 40)));
+                .contains(send(30, new Message.NameConflict(member(1), LocalMember.HAS_PEERS_BONUS_MILLIS + 40)));
         assertThat(node.member("n1")).isEqualTo(member(1));
     }
 
@@ -503,7 +503,7 @@ class MembershipTest {
         now = 100 * SECOND;
         List<Effect> all = receive(1, new Update.Alive(twin(0, 5000), 2));
         Member defended = member(0, 5001, 0, Status.ALIVE);
-        assertThat(all).contains(send(30, new Message.NameConflict(defended, Self.IN_COMPANY_MILLIS + 100_000)));
+        assertThat(all).contains(send(30, new Message.NameConflict(defended, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
         assertThat(node.self()).isEqualTo(defended);
         assertThat(events(
                         receive(30, new Message.NameConflict(twin(0, 5000), 3_000)),
@@ -514,7 +514,7 @@ class MembershipTest {
     @Test
     void theNewerTwinJoinsOnceTheNameIsFree() {
         know(1);
-        List<Effect> lost = receive(1, new Message.NameConflict(twin(0, 1000), Self.IN_COMPANY_MILLIS + 60_000));
+        List<Effect> lost = receive(1, new Message.NameConflict(twin(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
         assertThat(events(lost, MembershipEvent.NameConflict.class))
                 .containsExactly(new MembershipEvent.NameConflict(twin(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
@@ -821,7 +821,7 @@ class MembershipTest {
         int bits = 4;
         MemberTable same = new MemberTable();
         for (int i = 0; i <= 2; i++) same.add(member(i), Members.NOW);
-        assertThat(receive(1, new Message.SyncRequest(bits, Digests.buckets(same, bits))))
+        assertThat(receive(1, new Message.SyncRequest(bits, TableDigest.buckets(same, bits))))
                 .singleElement()
                 .satisfies(e -> {
                     assertThat(((Effect.Send) e).message()).isInstanceOf(Message.SyncPull.class);
@@ -835,16 +835,16 @@ class MembershipTest {
         for (int i = 1; i <= 100; i++) know(i);
         MemberTable theirs = new MemberTable();
         for (int i = 0; i <= 100; i++) if (i != 50) theirs.add(member(i), Members.NOW);
-        int bits = Digests.bits(100);
-        List<Effect> all = receive(1, new Message.SyncRequest(bits, Digests.buckets(theirs, bits)));
+        int bits = TableDigest.bits(100);
+        List<Effect> all = receive(1, new Message.SyncRequest(bits, TableDigest.buckets(theirs, bits)));
         List<Message.SyncSummary> summaries = messages(all, Message.SyncSummary.class);
         List<Message.MemberRecord> rows = messages(all, Message.MemberRecord.class);
         assertThat(summaries.size() + (rows.isEmpty() ? 0 : 1)).as("one bucket").isOne();
         if (!summaries.isEmpty())
             assertThat(summaries.getFirst().nameTags())
-                    .contains(Digests.nameTag(Member.hash("n50")))
+                    .contains(TableDigest.nameTag(Member.hash("n50")))
                     .hasSizeLessThan(20);
-        int[] wanted = {Digests.nameTag(Member.hash("n50"))};
+        int[] wanted = {TableDigest.nameTag(Member.hash("n50"))};
         assertThat(receive(1, new Message.SyncPull(wanted)))
                 .containsExactly(send(1, new Message.MemberRecord(member(50))));
     }

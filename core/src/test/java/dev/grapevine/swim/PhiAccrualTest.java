@@ -16,12 +16,12 @@ class PhiAccrualTest {
     @CsvSource({"1, 921", "1000, 1842", "3000, 5526", "6000, 921"})
     void onePauseTeachesHowLongToWait(long tookMillis, long patienceMillis) {
         PhiAccrual silence = new PhiAccrual(MembershipSettings.of(Profile.LAN).phiAccrual(8));
-        silence.asked(0);
-        silence.asked(MS / 2); // a second probe, while the first one has no answer
-        silence.answered(tookMillis * MS);
+        silence.onProbe(0);
+        silence.onProbe(MS / 2); // a second probe, while the first one has no answer
+        silence.onResponse(tookMillis * MS);
         assertThat(silence.phi(tookMillis * MS)).isZero();
-        assertThat(silence.patienceNanos() / MS).isEqualTo(patienceMillis);
-        silence.asked(10_000 * MS);
+        assertThat(silence.timeoutNanos() / MS).isEqualTo(patienceMillis);
+        silence.onProbe(10_000 * MS);
         assertThat(silence.phi((10_000 + patienceMillis) * MS)).isCloseTo(8, within(0.01));
     }
 }

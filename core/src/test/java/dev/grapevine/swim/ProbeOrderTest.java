@@ -51,7 +51,7 @@ class ProbeOrderTest {
     }
 
     private void becomes(int id, Status status, long incarnation) {
-        node.table.update(node.table.entry(id), member(id, 1000, incarnation, status));
+        node.table.update(node.table.state(id), member(id, 1000, incarnation, status));
     }
 
     /** Nodes that have met each other in different orders, and have probed between these meetings. */
@@ -139,7 +139,7 @@ class ProbeOrderTest {
         fill(20);
         Set<Integer> asked = new HashSet<>();
         for (int i = 0; i < 20; i++) {
-            int row = node.order.inTurn();
+            int row = node.order.nextOnRing();
             asked.add(row);
             if (i % 2 == 0) becomes(row, Status.FAILED, 0);
         }
@@ -172,9 +172,9 @@ class ProbeOrderTest {
         for (int i = 1; i <= 30; i++) left.add("n" + i);
         for (int i = 0; i < 25; i++) {
             for (int asked = random.nextInt(9); asked > 0; asked--) node.nextRow();
-            Entry gone = node.table.entry(1 + random.nextInt(node.table.size() - 1));
+            MemberState gone = node.table.state(1 + random.nextInt(node.table.size() - 1));
             left.remove(gone.member.name());
-            node.order.forget(gone.row);
+            node.order.remove(gone.row);
             node.table.remove(gone);
             if (i % 5 == 0) {
                 node.meet(100 + i);

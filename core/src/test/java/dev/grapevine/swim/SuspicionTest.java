@@ -43,7 +43,7 @@ class SuspicionTest {
         assertThat(suspicion.confirm("b", 2)).isFalse();
         assertThat(suspicion.confirm("c", 2)).isTrue();
         assertThat(suspicion.confirm("d", 2)).isFalse();
-        assertThat(suspicion.accuser()).isEqualTo("a");
+        assertThat(suspicion.reporter()).isEqualTo("a");
         assertThat(suspicion.confirmers()).containsExactly("b", "c");
         assertThat(suspicion.deadlineNanos(2, MIN, MAX)).isEqualTo(MIN);
     }
@@ -55,7 +55,7 @@ class SuspicionTest {
                 .toList();
         Suspicion suspicion = new Suspicion("a", 0, many);
         assertThat(suspicion.observations).isEqualTo(many.subList(12, 18));
-        suspicion.observed(many.subList(0, 1));
+        suspicion.addObservations(many.subList(0, 1));
         assertThat(suspicion.observations)
                 .hasSize(Message.FailureReport.MAX_PROBES)
                 .endsWith(many.getFirst());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.TopicMessage.Acked;
-import dev.grapevine.topic.TopicMessage.Held;
-import dev.grapevine.topic.TopicMessage.Top;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
@@ -39,15 +39,15 @@ class TopicMessageTest {
                     new byte[] {1, 2, 3},
                     null),
             new TopicMessage.Payload(SOURCE.key(), SOURCE, 3, 1, 7, false, new byte[0], CONTENT),
-            new TopicMessage.Announce(Urgency.CONFIRM, List.of()),
-            new TopicMessage.Announce(Urgency.CONFIRM, List.of(new Held(-1, 7, 3), new Held(5, 1L << 40, 0, 4000))),
+            new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of()),
+            new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
             new TopicMessage.Want(Long.MIN_VALUE, 5, 5, true),
             new TopicMessage.Want(3, 1, 1_000_000, false),
             new TopicMessage.Prune(42),
             new TopicMessage.Ack(List.of(new Acked(1, 0, List.of(2L, 3L, 900L)), new Acked(2, 77, List.of()))),
             new TopicMessage.Compare(0, List.of(Integer.MIN_VALUE)),
             new TopicMessage.Compare(Integer.MAX_VALUE, List.of(1, 2, 3, 4)),
-            new TopicMessage.Tops(List.of(new Top(9, 0), new Top(8, TopicMessage.MAX_SEQUENCE))),
+            new TopicMessage.Watermarks(List.of(new Watermark(9, 0), new Watermark(8, TopicMessage.MAX_SEQUENCE))),
             new TopicMessage.Gone(SOURCE, 9, 60_000, 0),
             new TopicMessage.Transfer(new TransferMessage.Absent(CONTENT)),
             new TopicMessage.Inquire(11, 1),
@@ -110,7 +110,7 @@ class TopicMessageTest {
 
     @Test
     void aFewBytesCannotAnnounceTooManyMessages() {
-        Held many = new Held(1, 5000, 0, 4000);
+        Available many = new Available(1, 5000, 0, 4000);
         byte[] bytes = bytes(new TopicMessage.Announce(Urgency.LAZY, List.of(many, many)));
         assertThatThrownBy(() -> TopicMessage.decode(ByteBuffer.wrap(bytes)))
                 .isInstanceOf(MalformedPacketException.class);

@@ -508,7 +508,7 @@ class TopicNetTest {
         net.run(HOUR);
         assertThat(net.bytes() - before).isZero();
         for (int node = 0; node < 6; node++) {
-            assertThat(net.node(node).turn.feeds.size()).isPositive();
+            assertThat(net.node(node).context.logs.size()).isPositive();
             assertThat(net.node(node).nextDeadlineNanos())
                     .as("remembered sources need no timer")
                     .isGreaterThan(net.nowNanos() + HOUR);
@@ -552,7 +552,7 @@ class TopicNetTest {
             small.run(MS);
         }
         small.run(120 * SECOND);
-        assertThat(small.node(3).turn.feeds.size()).isLessThan(topics / 2);
+        assertThat(small.node(3).context.logs.size()).isLessThan(topics / 2);
         assertThat(small.events())
                 .hasSize(4 * topics)
                 .allSatisfy(one -> assertThat(one.event()).isInstanceOf(Delivered.class));

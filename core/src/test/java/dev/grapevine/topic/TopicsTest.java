@@ -19,13 +19,13 @@ import dev.grapevine.topic.TopicMessage.Ack;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Announce;
 import dev.grapevine.topic.TopicMessage.Gone;
-import dev.grapevine.topic.TopicMessage.Held;
+import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Inquire;
 import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.topic.TopicMessage.Prune;
 import dev.grapevine.topic.TopicMessage.Report;
-import dev.grapevine.topic.TopicMessage.Top;
-import dev.grapevine.topic.TopicMessage.Tops;
+import dev.grapevine.topic.TopicMessage.Watermark;
+import dev.grapevine.topic.TopicMessage.Watermarks;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicMessage.Want;
 import java.util.ArrayList;
@@ -115,7 +115,7 @@ class TopicsTest {
     }
 
     private @Nullable Address parent() {
-        return node.turn.feeds.get(KEY).parent;
+        return node.context.logs.get(KEY).parent;
     }
 
     private List<Effect<TopicMessage>> tick(long nowNanos) {
@@ -165,7 +165,7 @@ class TopicsTest {
     }
 
     private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
-        return new Announce(urgency, List.of(new Held(KEY, sequence, hops)));
+        return new Announce(urgency, List.of(new Available(KEY, sequence, hops)));
     }
 
     private static TopicMessage ack(long source, long low) {
@@ -179,7 +179,7 @@ class TopicsTest {
 
     @Test
     void theFirstMessageIsAnnouncedAndNotPushedWithoutAPlan() {
-        TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Held(OWN.key(), 1, 0)));
+        TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(OWN.key(), 1, 0)));
         assertThat(publish(Guarantee.RELIABLE, TEXT, 5))
                 .containsExactly(
                         new Effect.Complete<>(7, new Published(OWN, 1)),
@@ -188,8 +188,8 @@ class TopicsTest {
                         send(C, offer),
                         send(D, offer));
         assertThat(receive(B, new Want(OWN.key(), 1, 1, true), 6)).containsExactly(send(B, given(OWN, 1, 0, 0)));
-        assertThat(node.turn.neighbors)
-                .filteredOn(node.turn.feeds.get(OWN.key())::pushesTo)
+        assertThat(node.context.neighbors)
+                .filteredOn(node.context.logs.get(OWN.key())::pushesTo)
                 .containsExactly(B);
     }
 
@@ -237,7 +237,7 @@ class TopicsTest {
         receive(D, new Prune(KEY), 2);
         receive(B, payload(2, 0), 3);
         tick(11 * MS);
-        assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.CONFIRM, 2, 1)));
+        assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.ACK_NEEDED, 2, 1)));
         assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS)).containsExactly(send(C, given(OTHER, 2, 1, 59)));
         receive(C, ack(KEY, 2), 61 * MS);
         assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("CONFIRM"));
@@ -246,8 +246,8 @@ class TopicsTest {
     @Test
     void aSecondAnnouncementOfAPushedMessageIsConfirmedAtOnce() {
         receive(B, payload(1, 0), 1);
-        assertThat(receive(B, announce(Urgency.CONFIRM, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
-        assertThat(receive(B, announce(Urgency.CONFIRM, 2, 0), 3)).containsExactly(send(B, new Want(KEY, 2, 2, false)));
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3)).containsExactly(send(B, new Want(KEY, 2, 2, false)));
     }
 
     @Test
@@ -355,9 +355,9 @@ class TopicsTest {
     @Test
     void aNodeThatIsBehindRequestsTheMissingMessages() {
         receive(B, payload(1, 0), 0);
-        assertThat(receive(C, new Tops(List.of(new Top(KEY, 4))), 1_000 * MS))
+        assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 4))), 1_000 * MS))
                 .contains(send(C, new Want(KEY, 2, 4, false)));
-        assertThat(receive(D, new Tops(List.of(new Top(KEY, 4))), 1_001 * MS)).isEmpty(); // C was asked just now
+        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 1_001 * MS)).isEmpty(); // C was asked just now
     }
 
     @Test
@@ -415,8 +415,8 @@ class TopicsTest {
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
         assertThat(delivered).isEqualTo(12_000);
-        assertThat(node.turn.feeds.size()).isLessThanOrEqualTo((2 << 20) / 1_024);
-        assertThat(node.store.keptBytes).isLessThanOrEqualTo(2 << 20);
+        assertThat(node.context.logs.size()).isLessThanOrEqualTo((2 << 20) / 1_024);
+        assertThat(node.store.retainedBytes).isLessThanOrEqualTo(2 << 20);
     }
 
     @Test
@@ -457,10 +457,10 @@ class TopicsTest {
     void aNodeInformsItsParentOfABestEffortMessageFromAnotherPeer() {
         receive(B, bestEffort(1), 0);
         receive(C, new Prune(BEST_EFFORT.key()), 0);
-        receive(C, new Announce(Urgency.LAZY, List.of(new Held(BEST_EFFORT.key(), 2, 0))), 1);
+        receive(C, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 0))), 1);
         tick(500 * MS);
         assertThat(receive(C, given(BEST_EFFORT, 2, 0, 0), 501 * MS))
-                .contains(send(B, new Announce(Urgency.LAZY, List.of(new Held(BEST_EFFORT.key(), 2, 1)))));
+                .contains(send(B, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 1)))));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.transfer.TransferMessage.Absent;
-import dev.grapevine.transfer.TransferMessage.Ask;
+import dev.grapevine.transfer.TransferMessage.Request;
 import dev.grapevine.transfer.TransferMessage.Chunk;
 import dev.grapevine.transfer.TransferMessage.Hashes;
 import dev.grapevine.wire.Fields;
@@ -35,23 +35,23 @@ class TransfersTest {
         TransferMessage of(int from, TransferMessage message);
     }
 
-    private static final class Node implements Transfers.Owner {
+    private static final class Node implements ContentTransfer.Owner {
         final Map<ContentId, Content> contents = new LinkedHashMap<>();
         final Map<Address, Long> distances = new LinkedHashMap<>();
-        final Transfers transfers;
+        final ContentTransfer transfers;
         int stuck;
 
         Node(long budget) {
-            transfers = new Transfers(this, budget, 2_000 * MS);
+            transfers = new ContentTransfer(this, budget, 2_000 * MS);
         }
 
         @Override
-        public @Nullable Content held(ContentId id) {
+        public @Nullable Content content(ContentId id) {
             return contents.get(id);
         }
 
         @Override
-        public long distanceNanos(Address peer) {
+        public long rttNanos(Address peer) {
             return distances.getOrDefault(peer, Long.MAX_VALUE);
         }
     }
@@ -91,14 +91,14 @@ class TransfersTest {
         }
 
         private void handleEffects(int index, Node node) {
-            for (Transfers.Effect effect; (effect = node.transfers.poll()) != null; ) {
+            for (ContentTransfer.Effect effect; (effect = node.transfers.poll()) != null; ) {
                 switch (effect) {
-                    case Transfers.Effect.Send(Address to, TransferMessage message) -> send(index, to, message);
-                    case Transfers.Effect.Arrived(Content content, Address from) ->
+                    case ContentTransfer.Effect.Send(Address to, TransferMessage message) -> send(index, to, message);
+                    case ContentTransfer.Effect.Arrived(Content content, Address from) ->
                         assertThat(node.contents.put(content.id(), content))
                                 .as("arrives once")
                                 .isNull();
-                    case Transfers.Effect.Stuck(ContentId id, int absent) -> node.stuck++;
+                    case ContentTransfer.Effect.Stalled(ContentId id, int absent) -> node.stuck++;
                 }
             }
         }
@@ -108,7 +108,7 @@ class TransfersTest {
             if (sent == null) return;
             int receiver = (int) to.low() - 0x0A000000;
             if (sent instanceof Chunk) chunksGiven[from]++;
-            if (sent instanceof Ask) asked.add(receiver);
+            if (sent instanceof Request) asked.add(receiver);
             agenda.add(new Arrival(now + MS, order++, from, receiver, copy(sent)));
         }
 
@@ -129,7 +129,7 @@ class TransfersTest {
                 } else {
                     Arrival one = agenda.remove();
                     due = one.to();
-                    nodes.get(due).transfers.received(address(one.from()), one.message(), now);
+                    nodes.get(due).transfers.onMessage(address(one.from()), one.message(), now);
                 }
                 perform(due);
             }
@@ -303,14 +303,14 @@ class TransfersTest {
     void aHolderKeepsItsSendingBudgetAndServesEveryPeerInTurn() {
         Net net = new Net(1);
         Content content = put(net, 0, bytes(10 * ContentId.CHUNK_BYTES, 8));
-        Transfers giver = net.nodes.get(0).transfers;
-        for (int peer = 1; peer <= 2; peer++) giver.received(Net.address(peer), new Ask(content.id(), 0, 10, false), 0);
+        ContentTransfer giver = net.nodes.get(0).transfers;
+        for (int peer = 1; peer <= 2; peer++) giver.onMessage(Net.address(peer), new Request(content.id(), 0, 10, false), 0);
         assertThat(giver.serve(4 * ContentId.CHUNK_BYTES, 0)).isEqualTo(4 * ContentId.CHUNK_BYTES);
         List<Address> receivers = new ArrayList<>();
-        for (Transfers.Effect effect; (effect = giver.poll()) != null; )
-            if (effect instanceof Transfers.Effect.Send send) receivers.add(send.to());
+        for (ContentTransfer.Effect effect; (effect = giver.poll()) != null; )
+            if (effect instanceof ContentTransfer.Effect.Send send) receivers.add(send.to());
         assertThat(receivers).containsExactly(Net.address(1), Net.address(2), Net.address(1), Net.address(2));
-        assertThat(giver.isOwing()).isTrue();
+        assertThat(giver.hasUploads()).isTrue();
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -331,7 +331,7 @@ class TransfersTest {
     void hostileBytesAreRefusedOrFormAValidMessage() {
         ContentId id = Content.of(bytes(200_000, 1)).id();
         List<TransferMessage> samples = List.of(
-                new Ask(id, 1, 3, true),
+                new Request(id, 1, 3, true),
                 new Hashes(id, new byte[128]),
                 new Chunk(id, 3, new byte[200_000 - 3 * 65_536]),
                 new Absent(id));

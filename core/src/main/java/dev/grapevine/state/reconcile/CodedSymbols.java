@@ -31,18 +31,18 @@ public final class CodedSymbols {
     }
 
     /** Adds an id to symbol {@code at}, or removes it if {@code by} is -1. */
-    void add(int at, long id, int check, int by) {
-        sums[at - from] ^= id;
-        checks[at - from] ^= check;
-        counts[at - from] += by;
+    void add(int index, long id, int check, int sign) {
+        sums[index - from] ^= id;
+        checks[index - from] ^= check;
+        counts[index - from] += sign;
     }
 
     /** Adds those symbols of another set that lie in this range, or subtracts them if {@code by} is -1. */
-    void add(CodedSymbols others, int by) {
+    void add(CodedSymbols others, int sign) {
         int end = Math.min(from + size(), others.from + others.size());
-        for (int at = Math.max(from, others.from); at < end; at++) {
-            int i = at - others.from;
-            add(at, others.sums[i], others.checks[i], by * others.counts[i]);
+        for (int index = Math.max(from, others.from); index < end; index++) {
+            int i = index - others.from;
+            add(index, others.sums[i], others.checks[i], sign * others.counts[i]);
         }
     }
 
@@ -54,20 +54,20 @@ public final class CodedSymbols {
     }
 
     /**
-     * Passes the fields of each symbol. When this reads, these are the symbols {@code first..first+size-1} instead.
+     * Visits each symbol's fields. When reading, returns the symbols {@code first..first+size-1}.
      *
      * @param setSize number of ids in the set
      */
-    CodedSymbols pass(Fields f, int first, int size, int setSize) {
+    CodedSymbols visitFields(Fields f, int first, int size, int setSize) {
         f.require((ID_BYTES + 5L) * size);
         CodedSymbols passed = f.isReading() ? new CodedSymbols(first, size) : this;
         for (int i = 0; i < size; i++) {
             passed.sums[i] = f.u48(passed.sums[i]);
             passed.checks[i] = f.i32(passed.checks[i]);
             int expected = (int) (setSize / (1 + (first + i) / 2.0));
-            long off = f.signed(passed.counts[i] - expected);
-            f.check(off >= -expected && off <= setSize - expected);
-            passed.counts[i] = expected + (int) off;
+            long deviation = f.signed(passed.counts[i] - expected);
+            f.check(deviation >= -expected && deviation <= setSize - expected);
+            passed.counts[i] = expected + (int) deviation;
         }
         return passed;
     }

@@ -15,7 +15,7 @@ public final class IdMap<V> {
     private final Map<Long, V> values = new HashMap<>(); // its order never matters
     private final SetSummary summary = new SetSummary();
 
-    /** Equal on all nodes with equal sets. */
+    /** Returns a digest that is equal for equal sets. */
     public long digest() {
         return summary.digest();
     }

@@ -15,11 +15,11 @@ import java.util.List;
  * symbols can produce false ids, at most as many as there are symbols, but change nothing else. Not thread-safe.
  */
 final class RatelessDecoder {
-    private CodedSymbols rest = new CodedSymbols(0, 64); // of the difference, without the ids found; room to spare
+    private CodedSymbols residual = new CodedSymbols(0, 64); // of the difference, minus the ids found; has spare capacity
     private int received;
     private final List<Found> found = new ArrayList<>();
     private final Deque<Integer> pure = new ArrayDeque<>(); // symbols that may have one id
-    private boolean hopeless;
+    private boolean corrupt;
 
     /** An id with the next symbol that contains it. */
     private static final class Found {
@@ -44,12 +44,14 @@ final class RatelessDecoder {
 
     /** Whether the whole difference is known. */
     boolean isComplete() {
-        return received > 0 && !hopeless && rest.sums[0] == 0 && rest.checks[0] == 0 && rest.counts[0] == 0;
+        return received > 0 && !corrupt && residual.sums[0] == 0 && residual.checks[0] == 0 && residual.counts[0] == 0;
     }
 
-    /** Whether more ids were found than the symbols can hold. Then the peer's symbols belong to no set. */
-    boolean isHopeless() {
-        return hopeless;
+    /**
+     * Returns whether more ids were found than the symbols can hold, which means that the peer's symbols are invalid.
+     */
+    boolean isCorrupt() {
+        return corrupt;
     }
 
     /**
@@ -57,62 +59,62 @@ final class RatelessDecoder {
      *
      * @throws IllegalArgumentException if they do not begin at {@link #received()}
      */
-    void add(CodedSymbols theirs, CodedSymbols ours) {
-        if (theirs.from != received)
-            throw new IllegalArgumentException("symbols from " + theirs.from + ", wanted from " + received);
+    void add(CodedSymbols remote, CodedSymbols local) {
+        if (remote.from != received)
+            throw new IllegalArgumentException("symbols must start at " + received + ": " + remote.from);
         int start = received;
-        received += theirs.size();
-        if (received > rest.size()) rest = rest.part(0, Math.max(received, rest.size() * 3 / 2));
-        rest.add(theirs, 1);
-        rest.add(ours, -1);
-        for (Found each : found) takeOut(each);
+        received += remote.size();
+        if (received > residual.size()) residual = residual.part(0, Math.max(received, residual.size() * 3 / 2));
+        residual.add(remote, 1);
+        residual.add(local, -1);
+        for (Found item : found) subtract(item);
         for (int i = start; i < received; i++) if (mayBePure(i)) pure.push(i);
         peel();
     }
 
     private void peel() {
-        while (!pure.isEmpty() && !hopeless) {
+        while (!pure.isEmpty() && !corrupt) {
             int at = pure.pop();
             if (!mayBePure(at)) continue; // emptied meanwhile
-            long hash = RatelessEncoder.hash(rest.sums[at]);
-            if (rest.checks[at] != RatelessEncoder.check(hash) || !RatelessEncoder.contains(hash, at)) continue;
-            hopeless = found.size() >= received;
-            if (hopeless) return;
-            Found one = new Found(rest.sums[at], rest.counts[at], hash);
-            found.add(one);
-            takeOut(one);
+            long hash = RatelessEncoder.hash(residual.sums[at]);
+            if (residual.checks[at] != RatelessEncoder.check(hash) || !RatelessEncoder.contains(hash, at)) continue;
+            corrupt = found.size() >= received;
+            if (corrupt) return;
+            Found item = new Found(residual.sums[at], residual.counts[at], hash);
+            found.add(item);
+            subtract(item);
         }
     }
 
     private boolean mayBePure(int at) {
-        return rest.counts[at] == 1 || rest.counts[at] == -1;
+        return residual.counts[at] == 1 || residual.counts[at] == -1;
     }
 
     /** Removes a found id from the received symbols that still contain it. */
-    private void takeOut(Found one) {
-        while (one.next < received) {
-            int index = one.next;
-            rest.add(index, one.id, one.check, -one.side);
+    private void subtract(Found item) {
+        while (item.next < received) {
+            int index = item.next;
+            residual.add(index, item.id, item.check, -item.side);
             if (mayBePure(index)) pure.push(index);
-            one.random = RatelessEncoder.nextRandom(one.random);
-            one.next = RatelessEncoder.nextIndex(index, one.random);
+            item.random = RatelessEncoder.nextRandom(item.random);
+            item.next = RatelessEncoder.nextIndex(index, item.random);
         }
     }
 
     /** The ids found so far that only the peer has. */
-    long[] theirs() {
+    long[] remoteOnly() {
         return found(1);
     }
 
     /** The ids found so far that only this node has. */
-    long[] ours() {
+    long[] localOnly() {
         return found(-1);
     }
 
     private long[] found(int side) {
         return found.stream()
-                .filter(each -> each.side == side)
-                .mapToLong(each -> each.id)
+                .filter(item -> item.side == side)
+                .mapToLong(item -> item.id)
                 .toArray();
     }
 }

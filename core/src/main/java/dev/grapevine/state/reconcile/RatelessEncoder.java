@@ -15,9 +15,9 @@ final class RatelessEncoder {
     private final int[] checks;
     private final long[] random;
     private final int[] next;
-    private int made;
+    private int produced;
 
-    /** @param ids not copied; must not change while this encoder is in use */
+    /** Creates an encoder. {@code ids} is not copied and must not change while it is in use. */
     RatelessEncoder(long[] ids) {
         this.ids = ids;
         this.checks = new int[ids.length];
@@ -30,7 +30,7 @@ final class RatelessEncoder {
         }
     }
 
-    /** Decides which symbols contain an id. */
+    /** Returns the hash that determines which symbols contain an id. */
     static long hash(long id) {
         return Hash.mix(id ^ 0x9E37_79B9_7F4A_7C15L);
     }
@@ -62,14 +62,14 @@ final class RatelessEncoder {
     }
 
     /** Number of symbols so far, which is the index of the next one. */
-    int made() {
-        return made;
+    int produced() {
+        return produced;
     }
 
     /** The next {@code count} symbols. */
     CodedSymbols next(int count) {
-        CodedSymbols symbols = new CodedSymbols(made, count);
-        int end = Math.addExact(made, count);
+        CodedSymbols symbols = new CodedSymbols(produced, count);
+        int end = Math.addExact(produced, count);
         for (int i = 0; i < ids.length; i++) {
             int index = next[i];
             if (index >= end) continue;
@@ -84,7 +84,7 @@ final class RatelessEncoder {
             next[i] = index;
             random[i] = number;
         }
-        made = end;
+        produced = end;
         return symbols;
     }
 

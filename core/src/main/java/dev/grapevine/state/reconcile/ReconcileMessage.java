@@ -15,7 +15,7 @@ public sealed interface ReconcileMessage extends Encodable {
     /** Most coded symbols in one message. */
     int MAX_SYMBOLS = 8_000;
 
-    /** The initiator's number of the exchange, {@code 0..255}; so that a late answer is not mistaken for the expected one. */
+    /** Returns the initiator's exchange number, {@code 0..255}, which distinguishes late responses. */
     int exchange();
 
     /**
@@ -26,21 +26,21 @@ public sealed interface ReconcileMessage extends Encodable {
      */
     record Compare(int exchange, int size, long digest, byte[] votes) implements ReconcileMessage {}
 
-    /** What the responder has to say if it sends neither symbols nor ids. */
-    enum Verdict {
+    /** The responder's status if it sends neither symbols nor ids. */
+    enum Status {
         /** The sets are equal. */
         SAME,
-        /** The responder does not know this exchange, or has too many. The initiator should try again later. */
+        /** The responder does not know this exchange, or has too many. The initiator should retry later. */
         BUSY,
         /** The initiator has so few ids that it should request all others. */
         FEW
     }
 
-    /** The responder's short answer. */
-    record Answer(int exchange, Verdict verdict) implements ReconcileMessage {}
+    /** A response that carries only a status. */
+    record StatusReply(int exchange, Status status) implements ReconcileMessage {}
 
     /** Coded symbols of the responder's set, which has {@code size} ids. */
-    record Symbols(int exchange, int size, CodedSymbols run) implements ReconcileMessage {}
+    record Symbols(int exchange, int size, CodedSymbols symbols) implements ReconcileMessage {}
 
     /** The initiator requests {@code count} symbols from {@code from} on. */
     record Want(int exchange, int from, int count) implements ReconcileMessage {}
@@ -50,12 +50,12 @@ public sealed interface ReconcileMessage extends Encodable {
 
     /** An example of each message, in the order of their types on the wire. */
     final class Examples {
-        private static final List<Verdict> VERDICTS = List.of(Verdict.values());
+        private static final List<Status> STATUSES = List.of(Status.values());
         private static final List<ReconcileMessage> ALL = List.of(
                 new Compare(0, 0, 0, new byte[SetSummary.VOTES]),
                 new Symbols(0, 0, new CodedSymbols(0, 0)),
                 new Want(0, 0, 0),
-                new Answer(0, Verdict.SAME),
+                new StatusReply(0, Status.SAME),
                 new Listing(0, new long[0]));
     }
 
@@ -73,18 +73,18 @@ public sealed interface ReconcileMessage extends Encodable {
                         f.raw(compare.votes(), SetSummary.VOTES));
             case Symbols symbols -> {
                 int size = f.varint(symbols.size(), 0, MAX_SET);
-                int first = f.varint(symbols.run().from, 0, Reconciler.MAX_SYMBOLS);
-                int count = f.varint(symbols.run().size(), 0, MAX_SYMBOLS);
-                yield new Symbols(exchange, size, symbols.run().pass(f, first, count, size));
+                int first = f.varint(symbols.symbols().from, 0, Reconciler.MAX_SYMBOLS);
+                int count = f.varint(symbols.symbols().size(), 0, MAX_SYMBOLS);
+                yield new Symbols(exchange, size, symbols.symbols().visitFields(f, first, count, size));
             }
             case Want want ->
                 new Want(
                         exchange,
                         f.varint(want.from(), 0, Reconciler.MAX_SYMBOLS),
                         f.varint(want.count(), 0, MAX_SYMBOLS));
-            case Answer answer -> {
-                boolean differs = f.hasMore(answer.verdict() != Verdict.SAME);
-                yield new Answer(exchange, differs ? f.enumValue(answer.verdict(), Examples.VERDICTS) : Verdict.SAME);
+            case StatusReply reply -> {
+                boolean differs = f.hasMore(reply.status() != Status.SAME);
+                yield new StatusReply(exchange, differs ? f.enumValue(reply.status(), Examples.STATUSES) : Status.SAME);
             }
             case Listing listing -> new Listing(exchange, f.ids(listing.ids(), MAX_IDS));
         };

@@ -1,11 +1,11 @@
 package dev.grapevine.state.reconcile;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.state.reconcile.ReconcileMessage.Answer;
+import dev.grapevine.state.reconcile.ReconcileMessage.StatusReply;
 import dev.grapevine.state.reconcile.ReconcileMessage.Compare;
 import dev.grapevine.state.reconcile.ReconcileMessage.Listing;
 import dev.grapevine.state.reconcile.ReconcileMessage.Symbols;
-import dev.grapevine.state.reconcile.ReconcileMessage.Verdict;
+import dev.grapevine.state.reconcile.ReconcileMessage.Status;
 import dev.grapevine.state.reconcile.ReconcileMessage.Want;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,30 +15,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the differences between two nodes' {@link IdMap}s.
  *
- * <p>The initiator describes its set in some 20 bytes. If the sets differ, the responder estimates in how many ids, and
- * answers with about as many coded symbols (a rateless IBLT) as the initiator needs to decode the difference: 11 bytes
- * each, and 1.35 to 1.75 symbols for each difference. The initiator requests further symbols until it has enough. If one
- * set is so small that a list of its ids is cheaper, its node sends that list.
+ * <p>The initiator summarizes its set in about 20 bytes. If the sets differ, the responder estimates the size of the
+ * difference and sends about as many coded symbols (a rateless IBLT) as are needed to decode it: 11 bytes each, and
+ * 1.35 to 1.75 symbols per difference. The initiator requests more until it can decode. If one set is so small that
+ * listing its ids is cheaper, its node sends that list.
  *
- * <p>Messages from a peer never change the set. After an interruption, a node simply starts again.
+ * <p>Messages from a peer never modify the set. An interrupted exchange is simply restarted.
  */
 public final class Reconciler {
     /** An action for the owner after an input. */
     public sealed interface Effect {
-        /** Send this, in order for each peer, and by stream if it is larger than a datagram. */
+        /** Send this, in order per peer, and over TCP if it is larger than a datagram. */
         record Send(Address to, ReconcileMessage message) implements Effect {}
 
         /** A peer started an exchange. */
-        record Begun(Address peer, int exchange) implements Effect {}
+        record Started(Address peer, int exchange) implements Effect {}
 
         /**
          * The exchange that this node started has ended.
          *
-         * @param roundTrips number of answers that this node waited for
-         * @param onlyThere ids that this node lacks
-         * @param onlyHere ids that the peer lacks
+         * @param roundTrips number of responses that this node waited for
+         * @param remoteOnly ids that this node lacks
+         * @param localOnly ids that the peer lacks
          */
-        record Ended(Address peer, int exchange, Method method, int roundTrips, long[] onlyThere, long[] onlyHere)
+        record Ended(Address peer, int exchange, Method method, int roundTrips, long[] remoteOnly, long[] localOnly)
                 implements Effect {}
     }
 
@@ -52,7 +52,7 @@ public final class Reconciler {
         LISTING,
         /** None, since this node has very few ids: it should list them to the peer and request all others. */
         FEW,
-        /** None: the peer did not answer, or was too busy. */
+        /** None: the peer did not respond, or was busy. */
         NONE
     }
 
@@ -60,15 +60,15 @@ public final class Reconciler {
     static final int MAX_SYMBOLS = 1_500_000;
 
     private static final int MAX_LARGE = 2; // exchanges for which a responder holds a copy of its ids; others wait
-    private static final int MAX_ANSWERED = 64; // each takes some 3 KB
-    private static final int ATTEMPTS = 3;
+    private static final int MAX_INCOMING = 64; // each takes some 3 KB
+    private static final int MAX_ATTEMPTS = 3;
     private static final long[] NONE = {};
 
     /** The exchange that this node started. */
-    private static final class Asked {
+    private static final class OutgoingExchange {
         final Address peer;
         final int number;
-        final SetSummary before;
+        final SetSummary summary;
         ReconcileMessage request;
         int attempts;
         int roundTrips;
@@ -76,40 +76,42 @@ public final class Reconciler {
         RatelessDecoder decoder = new RatelessDecoder();
 
         @Nullable
-        RatelessEncoder own; // for this node's ids, if the kept symbols are too few
+        RatelessEncoder localEncoder; // for this node's ids, if the cached symbols are too few
 
-        Asked(Address peer, int number, SetSummary before) {
+        OutgoingExchange(Address peer, int number, SetSummary summary) {
             this.peer = peer;
             this.number = number;
-            this.before = before;
-            request = before.describe(number);
+            this.summary = summary;
+            request = summary.describe(number);
         }
     }
 
     /** An exchange that a peer started. */
-    private static final class Answered {
+    private static final class IncomingExchange {
         final int number;
-        final SetSummary before;
+        final SetSummary summary;
         long usedNanos;
 
         @Nullable
-        RatelessEncoder encoder; // if the kept symbols are too few
+        RatelessEncoder encoder; // if the cached symbols are too few
 
-        Answered(int number, SetSummary before) {
+        IncomingExchange(int number, SetSummary summary) {
             this.number = number;
-            this.before = before;
+            this.summary = summary;
         }
     }
 
     private final IdMap<?> ids;
     private final long timeoutNanos;
-    private final LinkedHashMap<Address, Answered> answered = new LinkedHashMap<>(); // oldest first
-    private @Nullable Asked asked;
+    private final LinkedHashMap<Address, IncomingExchange> incoming = new LinkedHashMap<>(); // oldest first
+    private @Nullable OutgoingExchange outgoing;
     private int lastNumber;
 
     /**
-     * @param ids this node's; the owner keeps them up to date
-     * @param timeoutNanos how long the initiator waits before it repeats a request, nanoseconds, {@code > 0}
+     * Creates a reconciler.
+     *
+     * @param ids this node's set, which the owner keeps up to date
+     * @param timeoutNanos how long the initiator waits before it retries a request, {@code > 0}
      */
     public Reconciler(IdMap<?> ids, long timeoutNanos, RandomGenerator random) {
         this.ids = ids;
@@ -121,122 +123,122 @@ public final class Reconciler {
 
     /** Starts an exchange with a peer, unless one is running. */
     public List<Effect> start(Address peer, long nowNanos) {
-        if (asked != null) return List.of();
+        if (outgoing != null) return List.of();
         lastNumber = lastNumber + 1 & 0xFF;
-        Asked exchange = new Asked(peer, lastNumber, ids.summary().copy());
-        asked = exchange;
+        OutgoingExchange exchange = new OutgoingExchange(peer, lastNumber, ids.summary().copy());
+        outgoing = exchange;
         return request(exchange, exchange.request, nowNanos);
     }
 
     /** When {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
-        return asked == null ? Long.MAX_VALUE : asked.deadlineNanos;
+        return outgoing == null ? Long.MAX_VALUE : outgoing.deadlineNanos;
     }
 
-    /** Repeats a request that got no answer, a few times. */
+    /** Retries a request that timed out, a few times. */
     public List<Effect> tick(long nowNanos) {
-        Asked exchange = asked;
+        OutgoingExchange exchange = outgoing;
         if (exchange == null || nowNanos < exchange.deadlineNanos) return List.of();
-        // Many symbols go by stream. Missing ones are lost with the stream, so a repetition would not help.
-        if (exchange.own != null || exchange.attempts >= ATTEMPTS) return end(exchange, Method.NONE, NONE, NONE);
+        // Large batches of symbols go over TCP. If that stream failed, a retry would not help.
+        if (exchange.localEncoder != null || exchange.attempts >= MAX_ATTEMPTS) return end(exchange, Method.NONE, NONE, NONE);
         return send(exchange, nowNanos);
     }
 
-    private List<Effect> request(Asked exchange, ReconcileMessage request, long nowNanos) {
+    private List<Effect> request(OutgoingExchange exchange, ReconcileMessage request, long nowNanos) {
         exchange.request = request;
         exchange.attempts = 0;
         exchange.roundTrips++;
         return send(exchange, nowNanos);
     }
 
-    private List<Effect> send(Asked exchange, long nowNanos) {
+    private List<Effect> send(OutgoingExchange exchange, long nowNanos) {
         exchange.attempts++;
         exchange.deadlineNanos = nowNanos + timeoutNanos;
         return List.of(new Effect.Send(exchange.peer, exchange.request));
     }
 
-    private List<Effect> end(Asked exchange, Method method, long[] onlyThere, long[] onlyHere) {
-        asked = null;
+    private List<Effect> end(OutgoingExchange exchange, Method method, long[] remoteOnly, long[] localOnly) {
+        outgoing = null;
         return List.of(
-                new Effect.Ended(exchange.peer, exchange.number, method, exchange.roundTrips, onlyThere, onlyHere));
+                new Effect.Ended(exchange.peer, exchange.number, method, exchange.roundTrips, remoteOnly, localOnly));
     }
 
-    private List<Effect> onSymbols(Asked exchange, CodedSymbols theirs, long nowNanos) {
+    private List<Effect> onSymbols(OutgoingExchange exchange, CodedSymbols remote, long nowNanos) {
         RatelessDecoder decoder = exchange.decoder;
-        int received = decoder.received() + theirs.size();
-        if (theirs.from != decoder.received() || theirs.size() == 0) return List.of(); // late
-        if (exchange.own == null && received > SetSummary.KEPT) {
-            if (theirs.from > 0) return List.of(); // not requested
-            exchange.own = new RatelessEncoder(ids.toArray());
+        int received = decoder.received() + remote.size();
+        if (remote.from != decoder.received() || remote.size() == 0) return List.of(); // late
+        if (exchange.localEncoder == null && received > SetSummary.CACHED_SYMBOLS) {
+            if (remote.from > 0) return List.of(); // not requested
+            exchange.localEncoder = new RatelessEncoder(ids.toArray());
         }
-        RatelessEncoder own = exchange.own;
+        RatelessEncoder localEncoder = exchange.localEncoder;
         decoder.add(
-                theirs,
-                own == null ? exchange.before.symbols().part(theirs.from, theirs.size()) : own.next(theirs.size()));
-        if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.theirs(), decoder.ours());
-        int more = own == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
-        if (decoder.isHopeless() || received + more > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
-        if (own != null || received + more <= SetSummary.KEPT)
+                remote,
+                localEncoder == null ? exchange.summary.symbols().part(remote.from, remote.size()) : localEncoder.next(remote.size()));
+        if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
+        int more = localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
+        if (decoder.isCorrupt() || received + more > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
+        if (localEncoder != null || received + more <= SetSummary.CACHED_SYMBOLS)
             return request(exchange, new Want(exchange.number, received, more), nowNanos);
-        exchange.decoder = new RatelessDecoder(); // more differs than expected: begin again
-        return request(exchange, new Want(exchange.number, 0, 2 * SetSummary.KEPT), nowNanos);
+        exchange.decoder = new RatelessDecoder(); // the difference is larger than estimated: restart
+        return request(exchange, new Want(exchange.number, 0, 2 * SetSummary.CACHED_SYMBOLS), nowNanos);
     }
 
     // ---- the responder ----
 
-    private ReconcileMessage answer(Address from, Compare theirs, long nowNanos) {
-        int number = theirs.exchange();
-        answered.remove(from);
-        SetSummary mine = ids.summary();
-        int differences = mine.differences(theirs);
-        int fewer = Math.min(mine.size(), theirs.size());
+    private ReconcileMessage respond(Address from, Compare remote, long nowNanos) {
+        int number = remote.exchange();
+        incoming.remove(from);
+        SetSummary local = ids.summary();
+        int differences = local.differences(remote);
+        int fewer = Math.min(local.size(), remote.size());
         // The factor prevents needless lists if the estimate is too high.
         boolean lists = fewer <= ReconcileMessage.MAX_IDS && fewer < 1.4 * differences;
-        if (differences == 0) return new Answer(number, Verdict.SAME);
-        if (lists) return fewer < mine.size() ? new Answer(number, Verdict.FEW) : new Listing(number, ids.toArray());
-        while (answered.size() >= MAX_ANSWERED) answered.pollFirstEntry();
-        answered.put(from, new Answered(number, mine.copy()));
+        if (differences == 0) return new StatusReply(number, Status.SAME);
+        if (lists) return fewer < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
+        while (incoming.size() >= MAX_INCOMING) incoming.pollFirstEntry();
+        incoming.put(from, new IncomingExchange(number, local.copy()));
         // Enough in most cases (Yang et al., SIGCOMM 2024: 1.35 each for very many, 1.75 for few).
         double symbols = differences == 1 ? 1 : 1.3 * differences + 1.5 * Math.sqrt(differences);
         return symbols(from, number, 0, (int) Math.min(symbols, ReconcileMessage.MAX_SYMBOLS), nowNanos);
     }
 
     private ReconcileMessage symbols(Address to, int number, int from, int count, long nowNanos) {
-        Answered exchange = answered.get(to);
-        if (exchange == null || exchange.number != number) return new Answer(number, Verdict.BUSY);
+        IncomingExchange exchange = incoming.get(to);
+        if (exchange == null || exchange.number != number) return new StatusReply(number, Status.BUSY);
         if (exchange.encoder == null) {
-            SetSummary before = exchange.before;
-            if (from + count <= SetSummary.KEPT)
-                return new Symbols(number, before.size(), before.symbols().part(from, count));
+            SetSummary summary = exchange.summary;
+            if (from + count <= SetSummary.CACHED_SYMBOLS)
+                return new Symbols(number, summary.size(), summary.symbols().part(from, count));
             if (from == 0 && hasRoom(nowNanos)) exchange.encoder = new RatelessEncoder(ids.toArray());
         }
         exchange.usedNanos = nowNanos;
         RatelessEncoder encoder = exchange.encoder;
-        if (encoder != null && encoder.made() == from) return new Symbols(number, encoder.size(), encoder.next(count));
-        answered.remove(to);
-        return new Answer(number, Verdict.BUSY);
+        if (encoder != null && encoder.produced() == from) return new Symbols(number, encoder.size(), encoder.next(count));
+        incoming.remove(to);
+        return new StatusReply(number, Status.BUSY);
     }
 
     private boolean hasRoom(long nowNanos) {
-        answered.values().removeIf(each -> each.encoder != null && nowNanos - each.usedNanos > 2 * timeoutNanos);
-        return answered.values().stream().filter(each -> each.encoder != null).count() < MAX_LARGE;
+        incoming.values().removeIf(exchange -> exchange.encoder != null && nowNanos - exchange.usedNanos > 2 * timeoutNanos);
+        return incoming.values().stream().filter(exchange -> exchange.encoder != null).count() < MAX_LARGE;
     }
 
     // ---- messages ----
 
     /** Handles a message from a peer. */
-    public List<Effect> received(Address from, ReconcileMessage message, long nowNanos) {
+    public List<Effect> onMessage(Address from, ReconcileMessage message, long nowNanos) {
         int number = message.exchange();
         if (message instanceof Compare compare)
-            return List.of(new Effect.Begun(from, number), new Effect.Send(from, answer(from, compare, nowNanos)));
+            return List.of(new Effect.Started(from, number), new Effect.Send(from, respond(from, compare, nowNanos)));
         if (message instanceof Want want)
             return List.of(new Effect.Send(from, symbols(from, number, want.from(), want.count(), nowNanos)));
-        Asked exchange = asked;
+        OutgoingExchange exchange = outgoing;
         if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return List.of(); // late
-        if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.run(), nowNanos);
+        if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.symbols(), nowNanos);
         if (message instanceof Listing listing)
             return end(exchange, Method.LISTING, ids.unknown(listing.ids()), ids.others(listing.ids()));
-        Method method = switch (((Answer) message).verdict()) {
+        Method method = switch (((StatusReply) message).status()) {
             case SAME -> Method.SAME;
             case FEW -> Method.FEW;
             case BUSY -> Method.NONE;

@@ -3,21 +3,21 @@ package dev.grapevine.state.reconcile;
 import dev.grapevine.wire.Hash;
 
 /**
- * Summarises a set of ids, so that two nodes can compare sets cheaply: its size, a digest, its first {@link #KEPT}
- * coded symbols, and votes that allow an estimate of the number of differences. It is updated with every change.
+ * An incrementally maintained summary of a set of ids: its size, a digest, its first {@link #CACHED_SYMBOLS} coded
+ * symbols, and a tug-of-war sketch that estimates the size of a difference.
  *
- * <p>Each id adds 1 to a vote or takes 1 from it, as its hash decides. If two sets differ in d ids, their votes differ by
- * the sum of d random signs, whose square is d on average (Alon, Matias, Szegedy, STOC 1996). Only the lowest byte of a
- * vote travels, so differences above some 2,000 are only known to be large.
+ * <p>Each id adds ±1 to each vote of the sketch, depending on its hash. If two sets differ in d ids, their votes differ
+ * by a sum of d random signs, whose square is d on average (Alon, Matias, Szegedy, STOC 1996). Only the low byte of a
+ * vote is sent, so differences above about 2,000 are only known to be large.
  */
 final class SetSummary {
     /** Number of stored coded symbols: enough for some 170 differences. */
-    static final int KEPT = 256;
+    static final int CACHED_SYMBOLS = 256;
 
     static final int VOTES = 12;
 
     private static final long DIGEST_MASK = (1L << 40) - 1;
-    private static final CodedSymbols NONE = new CodedSymbols(0, KEPT); // shared, since most nodes have no ids
+    private static final CodedSymbols NONE = new CodedSymbols(0, CACHED_SYMBOLS); // shared, since most nodes have no ids
 
     private long digest;
     private final int[] votes = new int[VOTES];
@@ -27,21 +27,21 @@ final class SetSummary {
         SetSummary copy = new SetSummary();
         copy.digest = digest;
         System.arraycopy(votes, 0, copy.votes, 0, VOTES);
-        copy.symbols = symbols.part(0, KEPT);
+        copy.symbols = symbols.part(0, CACHED_SYMBOLS);
         return copy;
     }
 
     /** Adds an id ({@code by} is 1) or removes it (-1). */
-    void toggle(long id, int by) {
-        if (symbols == NONE) symbols = new CodedSymbols(0, KEPT);
+    void toggle(long id, int sign) {
+        if (symbols == NONE) symbols = new CodedSymbols(0, CACHED_SYMBOLS);
         long hash = RatelessEncoder.hash(id);
-        digest += by * hash;
+        digest += sign * hash;
         long signs = Hash.mix(hash);
-        for (int i = 0; i < VOTES; i++) votes[i] += (signs >>> i & 1) == 0 ? by : -by;
+        for (int i = 0; i < VOTES; i++) votes[i] += (signs >>> i & 1) == 0 ? sign : -sign;
         int check = RatelessEncoder.check(hash);
         long random = hash;
-        for (int at = 0; at < KEPT; at = RatelessEncoder.nextIndex(at, random)) {
-            symbols.add(at, id, check, by);
+        for (int at = 0; at < CACHED_SYMBOLS; at = RatelessEncoder.nextIndex(at, random)) {
+            symbols.add(at, id, check, sign);
             random = RatelessEncoder.nextRandom(random);
         }
     }
@@ -54,7 +54,7 @@ final class SetSummary {
         return digest;
     }
 
-    /** The first {@link #KEPT} symbols. Do not change them. */
+    /** The first {@link #CACHED_SYMBOLS} symbols. Do not change them. */
     CodedSymbols symbols() {
         return symbols;
     }
@@ -65,14 +65,14 @@ final class SetSummary {
         return new ReconcileMessage.Compare(exchange, size(), digest & DIGEST_MASK, lowest);
     }
 
-    /** About how many ids differ between the two sets; 0 if the sets are equal. */
-    int differences(ReconcileMessage.Compare theirs) {
+    /** Estimates how many ids differ between the two sets; 0 if they are equal. */
+    int differences(ReconcileMessage.Compare remote) {
         int squares = 0;
         for (int i = 0; i < VOTES; i++) {
-            int off = (byte) (votes[i] - theirs.votes()[i]);
-            squares += off * off;
+            int difference = (byte) (votes[i] - remote.votes()[i]);
+            squares += difference * difference;
         }
-        int least = Math.max(Math.abs(size() - theirs.size()), theirs.digest() == (digest & DIGEST_MASK) ? 0 : 1);
-        return Math.max(least, Math.round((float) squares / VOTES));
+        int lowerBound = Math.max(Math.abs(size() - remote.size()), remote.digest() == (digest & DIGEST_MASK) ? 0 : 1);
+        return Math.max(lowerBound, Math.round((float) squares / VOTES));
     }
 }

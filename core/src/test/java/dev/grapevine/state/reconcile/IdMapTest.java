@@ -61,7 +61,7 @@ class IdMapTest {
     void theStoredSymbolsEqualThoseOfAnEncoder(long seed) {
         long[] ids = new SplittableRandom(seed).longs(300).toArray();
         CodedSymbols kept = IdSets.of(ids).summary().symbols();
-        CodedSymbols made = new RatelessEncoder(ids).next(SetSummary.KEPT);
+        CodedSymbols made = new RatelessEncoder(ids).next(SetSummary.CACHED_SYMBOLS);
         assertThat(kept.sums).isEqualTo(made.sums);
         assertThat(kept.checks).isEqualTo(made.checks);
         assertThat(kept.counts).isEqualTo(made.counts);

@@ -20,8 +20,8 @@ class RatelessTest {
         RatelessDecoder decoder = new RatelessDecoder();
         decoder.add(theirs.next(first), ours.next(first));
         while (!decoder.isComplete()) decoder.add(theirs.next(step), ours.next(step));
-        assertThat(decoder.theirs()).containsExactlyInAnyOrder(sets.onlyTheirs());
-        assertThat(decoder.ours()).containsExactlyInAnyOrder(sets.onlyOurs());
+        assertThat(decoder.remoteOnly()).containsExactlyInAnyOrder(sets.onlyTheirs());
+        assertThat(decoder.localOnly()).containsExactlyInAnyOrder(sets.onlyOurs());
         return decoder.received();
     }
 
@@ -75,16 +75,16 @@ class RatelessTest {
         encoder.next(3);
         CodedSymbols symbols = encoder.next(20);
         Fields out = Fields.growingWriter();
-        symbols.pass(out, 3, 20, 5000);
+        symbols.visitFields(out, 3, 20, 5000);
         ByteBuffer bytes = ByteBuffer.wrap(out.toByteArray());
         assertThat(bytes.remaining()).isLessThan(20 * 15); // the counts take a byte or two each, although above 128
-        CodedSymbols read = symbols.pass(Fields.reader(bytes.duplicate()), 3, 20, 5000);
+        CodedSymbols read = symbols.visitFields(Fields.reader(bytes.duplicate()), 3, 20, 5000);
         assertThat(read.sums).isEqualTo(symbols.sums);
         assertThat(read.checks).isEqualTo(symbols.checks);
         assertThat(read.counts).isEqualTo(symbols.counts);
         for (int cut = 0; cut < bytes.limit(); cut++) {
             ByteBuffer prefix = bytes.duplicate().position(0).limit(cut);
-            assertThatThrownBy(() -> symbols.pass(Fields.reader(prefix), 3, 20, 5000))
+            assertThatThrownBy(() -> symbols.visitFields(Fields.reader(prefix), 3, 20, 5000))
                     .isInstanceOf(MalformedPacketException.class);
         }
     }
@@ -96,7 +96,7 @@ class RatelessTest {
         IdSets sets = IdSets.differing(0, 200, 0, random);
         RatelessEncoder ours = new RatelessEncoder(sets.ours());
         RatelessDecoder decoder = new RatelessDecoder();
-        for (int batch = 0; batch < 50 && !decoder.isHopeless(); batch++) {
+        for (int batch = 0; batch < 50 && !decoder.isCorrupt(); batch++) {
             CodedSymbols symbols = new CodedSymbols(decoder.received(), 20);
             for (int i = 0; i < 20; i++) {
                 symbols.sums[i] = random.nextLong() >>> 16;
@@ -106,7 +106,7 @@ class RatelessTest {
                 symbols.counts[i] = random.nextInt(3);
             }
             decoder.add(symbols, ours.next(20));
-            assertThat(decoder.theirs().length + decoder.ours().length).isLessThanOrEqualTo(decoder.received());
+            assertThat(decoder.remoteOnly().length + decoder.localOnly().length).isLessThanOrEqualTo(decoder.received());
         }
         assertThat(decoder.isComplete()).isFalse();
     }

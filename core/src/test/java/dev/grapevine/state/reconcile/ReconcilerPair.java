@@ -66,7 +66,7 @@ final class ReconcilerPair {
     void deliver(Carried next) {
 
         ReconcileMessage message = decode(next.bytes());
-        perform(nodes.get(next.to()).received(address(1 - next.to()), message, nowNanos));
+        perform(nodes.get(next.to()).onMessage(address(1 - next.to()), message, nowNanos));
     }
 
     private void perform(List<Effect> effects) {
@@ -82,13 +82,13 @@ final class ReconcilerPair {
                     bytes += size;
                     if (random.nextDouble() >= loss) link.add(new Carried(to.port() - 1, buffer.array()));
                 }
-                case Effect.Begun begun -> {}
+                case Effect.Started begun -> {}
                 case Effect.Ended ended -> {
                     outcomes.add(ended);
                     long[] ours = sets.get(0).toArray();
                     boolean lists = ended.method() == Reconciler.Method.FEW;
-                    long[] onlyThere = lists ? sets.get(1).others(ours) : ended.onlyThere();
-                    long[] onlyHere = lists ? sets.get(1).unknown(ours) : ended.onlyHere();
+                    long[] onlyThere = lists ? sets.get(1).others(ours) : ended.remoteOnly();
+                    long[] onlyHere = lists ? sets.get(1).unknown(ours) : ended.localOnly();
                     // To list this node's ids and learn which of them the peer lacks, or to request the peer's.
                     int named = lists ? ours.length + onlyHere.length : onlyThere.length;
                     bytes += 2 + (long) CodedSymbols.ID_BYTES * named;

@@ -3,7 +3,7 @@ package dev.grapevine.state.reconcile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.state.reconcile.ReconcileMessage.Verdict;
+import dev.grapevine.state.reconcile.ReconcileMessage.Status;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
 import dev.grapevine.wire.MalformedPacketException;
@@ -173,14 +173,14 @@ class ReconcilerTest {
             byte[] votes = new byte[SetSummary.VOTES];
             Arrays.fill(votes, (byte) 100);
             effects.addAll(
-                    node.received(Address.loopback(1 + peer), new ReconcileMessage.Compare(1, 19_000, 0, votes), 0));
+                    node.onMessage(Address.loopback(1 + peer), new ReconcileMessage.Compare(1, 19_000, 0, votes), 0));
         }
         long symbols = effects.stream()
                 .filter(e -> e instanceof Effect.Send s && s.message() instanceof ReconcileMessage.Symbols)
                 .count();
         long busy = effects.stream()
                 .filter(e ->
-                        e instanceof Effect.Send s && s.message().equals(new ReconcileMessage.Answer(1, Verdict.BUSY)))
+                        e instanceof Effect.Send s && s.message().equals(new ReconcileMessage.StatusReply(1, Status.BUSY)))
                 .count();
         assertThat(symbols).isEqualTo(2);
         assertThat(busy).isEqualTo(98);
@@ -220,7 +220,7 @@ class ReconcilerTest {
             }
             understood++;
             if (message.sizeBytes() != bytes.length) throw new AssertionError(message + " is not canonical");
-            node.received(Address.loopback(1), message, 0);
+            node.onMessage(Address.loopback(1), message, 0);
         }
         assertThat(understood).isGreaterThan(1000);
         assertThat(set.toArray())

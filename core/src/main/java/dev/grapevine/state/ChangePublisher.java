@@ -1,0 +1,61 @@
+package dev.grapevine.state;
+
+import dev.grapevine.state.StateEvent.Changed;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * Publishes changes to the application. Changes to one node's state are published in version order. A full
+ * reconciliation may deliver them out of order, so each is held back until its predecessors are here.
+ */
+final class ChangePublisher {
+    private final StateReplica replica;
+    private final TreeMap<Origin, TreeMap<Long, Changed>> heldBack = new TreeMap<>();
+
+    ChangePublisher(StateReplica replica) {
+        this.replica = replica;
+    }
+
+    void publish() {
+        List<Changed> changes = replica.store.visible.changes;
+        if (changes.isEmpty() && heldBack.isEmpty()) return;
+        for (Changed change : changes) {
+            for (Sibling sibling : change.after().siblings()) replica.clock.observe(sibling.timestamp());
+            if (change.key().isShared() || change.after().equals(Entry.ABSENT)) publish(change);
+            else {
+                VersionVector context = change.after().context(); // has only its owner's origin
+                heldBack.computeIfAbsent(context.origin(0), key -> new TreeMap<>())
+                        .put(context.version(0), change);
+            }
+        }
+        changes.clear();
+        heldBack.forEach((origin, waiting) -> {
+            long complete = replica.store.logs.of(origin).complete;
+            while (!waiting.isEmpty() && waiting.firstKey() <= complete)
+                publish(waiting.pollFirstEntry().getValue());
+        });
+        heldBack.values().removeIf(TreeMap::isEmpty);
+    }
+
+    /**
+     * Publishes the held-back changes of a node whose state is about to be dropped, since no earlier change can arrive
+     * any more.
+     */
+    void flush(Origin origin) {
+        publish();
+        TreeMap<Long, Changed> waiting = heldBack.remove(origin);
+        if (waiting != null) waiting.values().forEach(this::publish);
+    }
+
+    private void publish(Changed change) {
+        if (!change.key().isShared() && isSame(change.before(), change.after())) return; // rewritten unchanged after a restart
+        replica.publish(change);
+    }
+
+    private static boolean isSame(Entry before, Entry after) {
+        return before.hasValue()
+                && after.hasValue()
+                && !before.latest().origin().equals(after.latest().origin())
+                && before.latest().value().equals(after.latest().value());
+    }
+}

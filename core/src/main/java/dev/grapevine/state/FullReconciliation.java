@@ -1,0 +1,371 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.state.StateMessage.Comparison;
+import dev.grapevine.state.StateMessage.Entries;
+import dev.grapevine.state.StateMessage.Fetch;
+import dev.grapevine.state.StateMessage.Finished;
+import dev.grapevine.state.reconcile.IdMap;
+import dev.grapevine.state.reconcile.ReconcileMessage;
+import dev.grapevine.state.reconcile.Reconciler;
+import dev.grapevine.state.reconcile.Reconciler.Effect;
+import dev.grapevine.state.reconcile.Reconciler.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles all entries with a peer when versions cannot show what is missing: after a truncated delta, or when
+ * tombstones were collected before this node saw them. The cost grows with the difference, not with the state ({@link
+ * Reconciler}).
+ *
+ * <p>The initiator merges every entry that only the responder has. Once it has all of them, it adopts the responder's
+ * completed versions and drops the entries that the responder had seen and deleted. A node initiates with one peer at a
+ * time. An interrupted session is harmless, because entries are only merged.
+ */
+final class FullReconciliation {
+    private static final int CHUNK_BYTES = 128 << 10; // the timeout must allow for two of the largest messages
+    private static final int BATCH_BYTES = 32 << 10;
+    private static final int MAX_CHANGED = 4096; // keys that may change on either side during a session
+    private static final int MAX_RESPONDER_SESSIONS = 64;
+    private static final int MAX_BACKOFF = 6;
+    private static final int INDEX_BATCH = 2_000;
+    private static final long INDEX_INTERVAL_NANOS = 1_000_000;
+
+    private static final class InitiatorSession {
+        final Address peer;
+        final Map<StateKey, Entry> received = new LinkedHashMap<>(); // from the peer; ABSENT where it has none
+        final Set<StateKey> localOnly = new LinkedHashSet<>();
+        final TreeSet<StateKey> changed = new TreeSet<>(); // keys changed here, but not by the peer
+        int exchange;
+        long deadlineNanos = Long.MAX_VALUE; // set once the differences are known
+
+        @Nullable
+        VersionVector seen; // the peer's completed versions at the first request
+
+        InitiatorSession(Address peer) {
+            this.peer = peer;
+        }
+    }
+
+    private static final class ResponderSession {
+        final long sinceNanos;
+        final LinkedHashSet<StateKey> queue = new LinkedHashSet<>();
+        final Set<StateKey> changed = new TreeSet<>(); // before the first request
+        final Set<Long> referenced = new HashSet<>(); // origins that the peer listed
+        int sentCount;
+        long[] lacking = {}; // ids that the peer listed
+        boolean responsePending;
+
+        @Nullable
+        VersionVector seen; // at the first request
+
+        ResponderSession(long nowNanos) {
+            sinceNanos = nowNanos;
+        }
+    }
+
+    private record SessionKey(Address peer, int exchange) {}
+
+    private final StateReplica replica;
+    private final StateStore store;
+    private final long timeoutNanos;
+    private final IdMap<StateKey> ids = new IdMap<>();
+    private @Nullable StateKey unindexed; // restored entries from this key on are not indexed yet
+    private long indexNanos; // when to index the next batch
+    private final Reconciler reconciler;
+    private final LinkedHashMap<SessionKey, ResponderSession> responding = new LinkedHashMap<>(); // oldest first
+    private @Nullable InitiatorSession initiated;
+    private boolean isMerging; // entries from the peer
+    private long notBeforeNanos = Long.MIN_VALUE;
+    private int backoffShift;
+
+    FullReconciliation(StateReplica replica) {
+        this.replica = replica;
+        store = replica.store;
+        StateSettings settings = replica.settings;
+        timeoutNanos = 4 * settings.intervalNanos() + (long) (CHUNK_BYTES * 1e9 / settings.bytesPerSecond());
+        reconciler = new Reconciler(ids, timeoutNanos, replica.random);
+        onRestored();
+    }
+
+    /**
+     * Starts indexing the entries loaded from disk. Ids, hashes and slots are built incrementally, before a peer needs
+     * them.
+     */
+    void onRestored() {
+        store.pending.forEach((key, known) -> ids.put(known.id(key), key));
+        unindexed = store.entries().isEmpty() ? null : store.entries().firstKey();
+        indexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
+    }
+
+    private void index(int limit) {
+        int remaining = limit;
+        for (StateKey key = unindexed; key != null; key = store.entries().higherKey(key)) {
+            unindexed = key;
+            if (remaining-- == 0) return;
+            Entry known = store.known(key);
+            if (!known.equals(Entry.ABSENT)) ids.put(known.id(key), key);
+        }
+        unindexed = null;
+    }
+
+    /** Updates the ids and the running sessions after an entry changed. */
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        if (!before.equals(Entry.ABSENT)) ids.remove(before.id(key));
+        if (!after.equals(Entry.ABSENT)) ids.put(after.id(key), key);
+        if (initiated != null && !isMerging) initiated.changed.add(key);
+        for (ResponderSession session : responding.values())
+            if (session.seen == null && session.changed.size() <= MAX_CHANGED) session.changed.add(key);
+    }
+
+    // ---- initiator ----
+
+    /** Starts a session because updates may be missing, unless the budget is low: deltas have priority. */
+    void startIfIdle(Address peer) {
+        if (2 * replica.budget.available(replica.nowNanos) > replica.budget.capacity()) start(peer);
+    }
+
+    /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
+    void start(Address peer) {
+        if (initiated != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0) return;
+        index(Integer.MAX_VALUE);
+        initiated = new InitiatorSession(peer);
+
+        perform(reconciler.start(peer, replica.nowNanos));
+    }
+
+    boolean isPullingFrom(Address peer) {
+        return initiated != null && initiated.peer.equals(peer);
+    }
+
+    private void endSession(boolean failed) {
+        initiated = null;
+        backoffShift = failed ? Math.min(backoffShift + 1, MAX_BACKOFF) : 0;
+        long periods = (1L << backoffShift) + replica.random.nextInt(1 << backoffShift);
+        notBeforeNanos = replica.nowNanos + periods * replica.settings.intervalNanos();
+    }
+
+    /** Requests the entries once the differences are known. */
+    private void onDifferences(InitiatorSession session, Effect.Ended ended) {
+        if (ended.method() == Method.NONE || session.changed.size() > MAX_CHANGED) {
+            endSession(true);
+            return;
+        }
+        session.exchange = ended.exchange();
+        session.localOnly.addAll(keys(ended.localOnly()));
+        boolean allOthers = ended.method() == Method.FEW;
+        long[] requestedIds = allOthers ? ids.toArray() : ended.remoteOnly();
+        request(session, allOthers, requestedIds, List.copyOf(session.changed)); // the comparison is stale for these
+    }
+
+    private void request(InitiatorSession session, boolean allOthers, long[] requestedIds, List<StateKey> keys) {
+        session.changed.clear();
+        session.deadlineNanos = replica.nowNanos + timeoutNanos;
+        // The peer may have archived origins that only differing entries reference. Ask for its progress on them.
+        VersionVector combined = VersionVector.EMPTY;
+        for (StateKey key : session.localOnly)
+            combined = combined.join(store.known(key).context());
+        for (StateKey key : keys) combined = combined.join(store.known(key).context());
+        VersionVector differing = combined;
+        long[] referenced = store.logs.all().stream()
+                .filter(log -> log.origin.shared() && log.isActive() && (allOthers || differing.get(log.origin) > 0))
+                .mapToLong(log -> log.origin.hash())
+                .toArray();
+        replica.send(session.peer, new Fetch(session.exchange, allOthers, requestedIds, keys, referenced), true);
+    }
+
+    void onMessage(Address from, Entries entries) {
+        InitiatorSession session = initiated;
+        if (session == null || !session.peer.equals(from) || session.exchange != entries.exchange()) return;
+        session.deadlineNanos = replica.nowNanos + timeoutNanos;
+        isMerging = true;
+        for (KeyedEntry item : entries.items()) {
+            session.received.put(item.key(), item.entry());
+            if (isAccepted(item.key(), item.entry())) store.merge(item.key(), item.entry());
+        }
+        isMerging = false;
+        replica.onRemoteUpdate();
+    }
+
+    // Returns whether to merge an entry. This node's own node state and that of non-members are ignored.
+    private boolean isAccepted(StateKey key, Entry entry) {
+        return !entry.equals(Entry.ABSENT)
+                && !isOwnNodeState(key)
+                && (key.isShared() || replica.members.accepts(entry.context().origin(0)));
+    }
+
+    private boolean isOwnNodeState(StateKey key) {
+        return key.owner().equals(replica.nodeState.node());
+    }
+
+    void onMessage(Address from, Finished finished) {
+        InitiatorSession session = initiated;
+        if (session == null || !session.peer.equals(from) || session.exchange != finished.exchange()) return;
+        if (session.received.size() != finished.sentCount()) return; // a batch was lost with its stream
+        if (session.changed.size() > MAX_CHANGED) {
+            endSession(true);
+            return;
+        }
+        VersionVector seen = session.seen == null ? finished.seen() : session.seen;
+        session.seen = seen;
+        session.localOnly.addAll(keys(finished.lacking()));
+        List<StateKey> arrivedMeanwhile = arrivedMeanwhile(session, seen);
+        if (!arrivedMeanwhile.isEmpty()) request(session, false, new long[0], arrivedMeanwhile);
+        else conclude(session, seen, finished);
+    }
+
+    // Returns the keys that arrived from others meanwhile, with updates that the peer had seen and may have
+    // overwritten.
+    private List<StateKey> arrivedMeanwhile(InitiatorSession session, VersionVector seen) {
+        return session.changed.stream()
+                .filter(key -> !session.received.containsKey(key) && !session.localOnly.contains(key))
+                .filter(key -> store.known(key).siblings().stream().anyMatch(sibling -> sibling.isCoveredBy(seen)))
+                .toList();
+    }
+
+    private void conclude(InitiatorSession session, VersionVector seen, Finished finished) {
+        session.received.forEach((key, remote) -> {
+            if (remote.equals(Entry.ABSENT) ? !isOwnNodeState(key) : isAccepted(key, remote)) store.reset(key, remote, seen);
+        });
+        for (StateKey key : session.localOnly)
+            if (!session.received.containsKey(key) && !isOwnNodeState(key)) store.reset(key, Entry.ABSENT, seen);
+        boolean hadGap = mayHaveGap();
+        // Except for origins whose entries were ignored, and our own.
+        store.finishReset(
+                seen.filter(origin -> replica.members.accepts(origin)
+                        && !origin.equals(replica.nodeState)
+                        && !origin.equals(replica.shared)),
+                finished.collected());
+        store.logs.adoptAges(finished.ages(), replica.nowNanos);
+        endSession(hadGap && mayHaveGap());
+        replica.onRemoteUpdate();
+    }
+
+    private boolean mayHaveGap() {
+        for (OriginLog log : store.logs.all()) if (log.mayHaveGap()) return true;
+        return false;
+    }
+
+    // ---- responder ----
+
+    private void onSessionStarted(Address peer, int exchange) {
+        responding.values().removeIf(session -> replica.nowNanos - session.sinceNanos > 8 * timeoutNanos && !session.responsePending);
+        SessionKey sessionKey = new SessionKey(peer, exchange);
+        ResponderSession before = responding.get(sessionKey);
+        // The message may be a duplicate. The peer may use either response, so track changes since the first.
+        if (before != null && before.seen == null) return;
+        responding.remove(sessionKey);
+        while (responding.size() >= MAX_RESPONDER_SESSIONS) responding.pollFirstEntry();
+        responding.put(sessionKey, new ResponderSession(replica.nowNanos));
+    }
+
+    void onMessage(Address from, Fetch fetch) {
+        ResponderSession session = responding.get(new SessionKey(from, fetch.exchange()));
+        if (session == null || session.changed.size() > MAX_CHANGED) return; // the peer retries later
+        for (long origin : fetch.referenced()) session.referenced.add(origin);
+        store.logs.archiveRetired(replica.nowNanos);
+        Set<Long> referenced = session.referenced;
+        // A new node gets all archived origins, so that it can recognize stale copies of their writes.
+        if (fetch.allOthers() && fetch.ids().length == 0) {
+            referenced = new HashSet<>();
+            for (OriginLog log : store.logs.allIncludingArchived()) referenced.add(log.origin.hash());
+        }
+        if (session.seen == null) session.seen = store.logs.vector(referenced, log -> log.complete);
+        session.queue.addAll(session.changed);
+        session.changed.clear();
+        session.queue.addAll(keys(fetch.allOthers() ? ids.others(fetch.ids()) : fetch.ids()));
+        session.queue.addAll(fetch.keys());
+        if (fetch.allOthers()) session.lacking = ids.unknown(fetch.ids());
+        session.responsePending = true;
+    }
+
+    /** Sends as much as the budget allows now. */
+    private void respond() {
+        for (Map.Entry<SessionKey, ResponderSession> entry : responding.entrySet()) {
+            Address peer = entry.getKey().peer();
+            int exchange = entry.getKey().exchange();
+            ResponderSession session = entry.getValue();
+            VersionVector seen = session.seen;
+            while (seen != null && session.responsePending) {
+                if (replica.deltas.hasPending() || replica.budget.available(replica.nowNanos) <= 0) {
+                    replica.scheduleServe();
+                    return;
+                }
+                if (!session.queue.isEmpty()) {
+                    replica.send(peer, new Entries(exchange, nextBatch(session)), true);
+                    continue;
+                }
+                session.responsePending = false;
+                VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
+                VersionVector ages = store.logs.ages(replica.nowNanos);
+                replica.send(peer, new Finished(exchange, session.sentCount, session.lacking, seen, collected, ages), true);
+            }
+        }
+    }
+
+    private List<KeyedEntry> nextBatch(ResponderSession session) {
+        List<KeyedEntry> items = new ArrayList<>();
+        for (int bytes = 0; bytes < BATCH_BYTES && !session.queue.isEmpty(); ) {
+            StateKey key = session.queue.removeFirst();
+            Entry entry = store.known(key);
+            items.add(new KeyedEntry(key, entry));
+            bytes += 40 + key.name().length() + 20 * entry.context().size();
+            for (Sibling sibling : entry.siblings())
+                bytes += 20 + Math.min(Value.INLINE_BYTES, sibling.value().size());
+        }
+        session.sentCount += items.size();
+        return items;
+    }
+
+    // ---- both ----
+
+    void onMessage(Address from, ReconcileMessage message) {
+        index(Integer.MAX_VALUE);
+
+        perform(reconciler.onMessage(from, message, replica.nowNanos));
+    }
+
+    long nextDeadlineNanos() {
+        if (unindexed != null) return indexNanos;
+        return Math.min(reconciler.nextDeadlineNanos(), initiated == null ? Long.MAX_VALUE : initiated.deadlineNanos);
+    }
+
+    void tick() {
+        if (unindexed != null && replica.nowNanos >= indexNanos) {
+            index(INDEX_BATCH);
+            store.visible.hash(INDEX_BATCH);
+            for (OriginLog log : store.logs.all()) log.index(INDEX_BATCH);
+            indexNanos = replica.nowNanos + INDEX_INTERVAL_NANOS;
+        }
+        perform(reconciler.tick(replica.nowNanos));
+        InitiatorSession session = initiated;
+        // If entries arrived, less will differ next time.
+        if (session != null && replica.nowNanos >= session.deadlineNanos) endSession(session.received.isEmpty());
+        respond();
+    }
+
+    private void perform(List<Effect> effects) {
+        for (Effect effect : effects) {
+            switch (effect) {
+                case Effect.Send(Address to, ReconcileMessage message) -> replica.send(to, new Comparison(message));
+                case Effect.Started(Address peer, int exchange) -> onSessionStarted(peer, exchange);
+                case Effect.Ended ended -> {
+                    if (initiated != null) onDifferences(initiated, ended);
+                }
+            }
+        }
+    }
+
+    private List<StateKey> keys(long[] entryIds) {
+        return Arrays.stream(entryIds).mapToObj(ids::get).filter(Objects::nonNull).toList();
+    }
+}

@@ -1,0 +1,84 @@
+package dev.grapevine.state;
+
+import dev.grapevine.transfer.ContentId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the bytes of large values, deduplicated and reference-counted, and tracks the missing ones. */
+final class LargeValueStore {
+    private final Map<ContentId, Counted> contents = new LinkedHashMap<>();
+    private final List<ContentId> newlyMissing = new ArrayList<>();
+    private long bytes;
+
+    private record Counted(Value value, int references, int sharedReferences) {}
+
+    /** Bytes of all values in all entries, including small and missing ones. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Whether a shared entry has this value. */
+    boolean isShared(ContentId id) {
+        Counted content = contents.get(id);
+        return content != null && content.sharedReferences() > 0;
+    }
+
+    /** All large values, including missing ones. */
+    Set<ContentId> ids() {
+        return contents.keySet();
+    }
+
+    /** A large value with its bytes; null if they are missing. */
+    @Nullable
+    Value get(ContentId id) {
+        Counted content = contents.get(id);
+        return content == null || !content.value().isPresent() ? null : content.value();
+    }
+
+    /** Updates the reference counts after an entry changed. */
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        for (Sibling each : after.siblings()) count(key, each.value(), 1);
+        for (Sibling each : before.siblings()) count(key, each.value(), -1);
+    }
+
+    private void count(StateKey key, Value value, int delta) {
+        bytes += (long) delta * value.size();
+        ContentId id = value.id();
+        if (id == null) return;
+        if (!contents.containsKey(id) && !value.isPresent()) newlyMissing.add(id);
+        Counted before = contents.getOrDefault(id, new Counted(value, 0, 0));
+        int sharedReferences = before.sharedReferences() + (key.isShared() ? delta : 0);
+        if (before.references() + delta == 0) contents.remove(id);
+        else contents.put(id, new Counted(before.value(), before.references() + delta, sharedReferences));
+    }
+
+    /** Adds the bytes of a missing value. Returns false if no entry waits for it. */
+    boolean onArrived(ContentId id, Value value) {
+        Counted content = contents.get(id);
+        if (content == null || content.value().isPresent()) return false;
+        contents.put(id, new Counted(value, content.references(), content.sharedReferences()));
+        return true;
+    }
+
+    /** Returns the entry with all available bytes filled in. */
+    Entry filled(Entry entry) {
+        return entry.filled(this::get);
+    }
+
+    /** All values whose bytes are missing. */
+    List<ContentId> missing() {
+        return ids().stream().filter(id -> get(id) == null).toList();
+    }
+
+    /** Returns the values that became missing since the last call. */
+    List<ContentId> pollNewlyMissing() {
+        if (newlyMissing.isEmpty()) return List.of();
+        List<ContentId> ids = List.copyOf(newlyMissing);
+        newlyMissing.clear();
+        return ids;
+    }
+}

@@ -1,0 +1,74 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+
+/** The live members in name order. A set of members is a bitmap over this order. */
+final class LiveView {
+    private final List<Member> members = new ArrayList<>();
+    private final long hash;
+    private int self;
+
+    /** Creates the view from all members, ascending by name. */
+    LiveView(Collection<Member> all, String selfName) {
+        long sum = 0;
+        for (Member member : all) {
+            if (!member.isLive()) continue;
+            if (member.name().equals(selfName)) self = members.size();
+            members.add(member);
+            sum = Hash.join(Hash.join(sum, Hash.of(member.name())), member.generation());
+        }
+        hash = sum;
+    }
+
+    int size() {
+        return members.size();
+    }
+
+    long hash() {
+        return hash;
+    }
+
+    /** This node's bit. */
+    int self() {
+        return self;
+    }
+
+    /** Returns the address of the member at that distance after this node, wrapping around. */
+    Address after(int distance) {
+        return members.get((self + distance) % size()).address();
+    }
+
+    /** Whether this node and the {@code count} members after it are in the set. */
+    boolean containsSubtree(int count, BitSet bits) {
+        for (int i = 0; i <= count; i++) if (!bits.get((self + i) % size())) return false;
+        return true;
+    }
+
+    List<String> names() {
+        return members.stream().map(Member::name).toList();
+    }
+
+    boolean isFull(BitSet bits) {
+        return bits.cardinality() == size();
+    }
+
+    /** Translates a bitmap of an earlier view to this one. Members that restarted lose their bit. */
+    BitSet remap(LiveView earlier, BitSet bits) {
+        BitSet remapped = new BitSet();
+        for (int i = 0, before = 0; i < size(); i++) {
+            Member member = members.get(i);
+            while (before < earlier.size() && earlier.members.get(before).name().compareTo(member.name()) < 0) before++;
+            if (before == earlier.size()) break;
+            Member previous = earlier.members.get(before);
+            if (previous.name().equals(member.name()) && previous.generation() == member.generation() && bits.get(before))
+                remapped.set(i);
+        }
+        return remapped;
+    }
+}

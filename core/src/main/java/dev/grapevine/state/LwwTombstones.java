@@ -1,0 +1,74 @@
+package dev.grapevine.state;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Expires deletes in LWW maps. Such a delete is first stored as a timestamped value, so that it wins against older
+ * concurrent writes. After all members have been live for ten minutes, or when there are too many, a node converts them
+ * to ordinary tombstones, which are soon collected. Any node may do this; each waits for a different time, so that
+ * usually only one does.
+ */
+final class LwwTombstones {
+    static final long GRACE_NANOS = 600_000_000_000L;
+    private static final int MAX_TOMBSTONES = 100_000;
+    private static final int BATCH_SIZE = 1_000;
+
+    private final StateReplica replica;
+    private final Map<StateKey, Long> since = new LinkedHashMap<>(); // when each delete arrived, oldest first
+    private final long graceNanos;
+    private long allLiveSinceNanos;
+    private boolean allLive = true;
+
+    LwwTombstones(StateReplica replica) {
+        this.replica = replica;
+        graceNanos = GRACE_NANOS + Math.floorMod(replica.nodeState.hash(), GRACE_NANOS);
+        replica.store.entries().forEach(this::onReplaced);
+    }
+
+    void onReplaced(StateKey key, Entry after) {
+        if (!since.isEmpty()) since.remove(key);
+        if (after.isTombstone() || after.hasValue()) return;
+        since.put(key, replica.nowNanos);
+        if (since.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES)) setTimer();
+    }
+
+    /**
+     * Restarts the grace period after an outage, because an unreachable member may bring back a write from before the
+     * delete.
+     */
+    void onMembersChanged() {
+        if (!allLive) allLiveSinceNanos = replica.nowNanos;
+        allLive = replica.members.allLive();
+    }
+
+    /**
+     * Returns whether all members have been live for long enough after {@code sinceNanos} that none has unknown
+     * updates.
+     */
+    boolean isGraceOver(long sinceNanos) {
+        return allLive && Math.max(sinceNanos, allLiveSinceNanos) + graceNanos <= replica.nowNanos;
+    }
+
+    private void setTimer() {
+        long oldest = Math.max(since.values().iterator().next(), allLiveSinceNanos);
+        long soon = replica.nowNanos + replica.settings.intervalNanos();
+        replica.timers.set(
+                StateReplica.Timer.EXPIRE_LWW_TOMBSTONES, since.size() > MAX_TOMBSTONES ? soon : Math.max(soon, oldest + graceNanos));
+    }
+
+    /** Converts the expired deletes to ordinary tombstones. */
+    void expire() {
+        List<StateKey> due = new ArrayList<>();
+        int excess = since.size() - MAX_TOMBSTONES;
+        for (Map.Entry<StateKey, Long> entry : since.entrySet()) {
+            if (!isGraceOver(entry.getValue()) && due.size() >= excess || due.size() == BATCH_SIZE) break;
+            due.add(entry.getKey());
+        }
+        for (StateKey key : due) replica.store.remove(replica.shared, key, null);
+        if (!due.isEmpty()) replica.onLocalWrite(replica.shared);
+        if (!since.isEmpty()) setTimer();
+    }
+}

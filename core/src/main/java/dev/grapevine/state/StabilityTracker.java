@@ -1,0 +1,452 @@
+package dev.grapevine.state;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Convergence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.state.StateMessage.OriginVersion;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks which members have which updates (stability detection).
+ *
+ * <p>A watch is a cut (versions of some origins) with one bit per member of a view. A member sets its bit once it has
+ * seen the cut. A new watch travels down a tree, and the bits are aggregated on the way back. If that fails, nodes
+ * gossip the watch and OR the bits. So no node handles N messages, and a set bit stays true while that member's process
+ * runs. Replication waits, convergence reports and tombstone collection all use watches.
+ */
+final class StabilityTracker {
+    private static final int MAX_WATCHES = 1024;
+    private static final int MAX_LOCAL_WATCHES = 8;
+    private static final int MAX_WAITS = 10_000;
+    private static final int MAX_UNREPLICATED = 4096;
+    private static final int MAX_CUT = 64; // origins in one cut
+    private static final int BRANCHES = 8;
+    private static final long TRACKING_NANOS = 60_000_000_000L;
+    private static final long WATCH_TTL_NANOS = 60_000_000_000L;
+    private static final long MAX_COMPLETION_SAMPLE_NANOS = 5_000_000_000L;
+
+    private final StateReplica replica;
+    private final StateStore store;
+    private final Map<Long, Watch> watches = new LinkedHashMap<>();
+    private final List<Wait> waits = new ArrayList<>();
+    private final Deque<UnreplicatedWrite> unreplicated = new ArrayDeque<>(); // local writes that some member may lack, oldest first
+    private final List<Origin> origins = new ArrayList<>(); // all origins of this node's process
+    private LiveView view;
+    private long trackUntilNanos = Long.MIN_VALUE;
+    private long trackSinceNanos;
+    private long garbageSinceNanos = Long.MAX_VALUE;
+    private long meanCompletionNanos; // moving average of the time until a watch is complete
+    private @Nullable Watch collecting;
+    private @Nullable Convergence reported;
+
+    private static final class Watch {
+        final long id;
+        final List<OriginVersion> cut;
+        final VersionVector localCut; // the cut by origin if this node started the watch, otherwise empty
+        final long sinceNanos;
+        BitSet bits = new BitSet();
+        int idleRounds;
+        long nextNanos;
+        long changedNanos;
+        int subtree; // members below this node in the tree
+
+        @Nullable
+        Address parent; // gets a reply once all of them have the cut
+
+        Watch(long id, List<OriginVersion> cut, VersionVector own, long nowNanos) {
+            this.id = id;
+            this.cut = cut;
+            this.localCut = own;
+            sinceNanos = nowNanos;
+            changedNanos = nowNanos;
+        }
+
+        boolean isLocal() {
+            return localCut.size() > 0;
+        }
+    }
+
+    private static final class Wait {
+        final long id;
+        final int members;
+        LocalWrite write;
+        boolean viewChanged;
+
+        Wait(long id, LocalWrite write, int members) {
+            this.id = id;
+            this.write = write;
+            this.members = members;
+        }
+    }
+
+    private record UnreplicatedWrite(Origin origin, long version, long nanos) {}
+
+    StabilityTracker(StateReplica replica) {
+        this.replica = replica;
+        store = replica.store;
+        view = new LiveView(List.of(), replica.nodeState.node());
+        origins.add(replica.nodeState);
+        origins.add(replica.shared);
+    }
+
+    /** Switches to this node's new origins, after the node state of {@code oldOrigin} was rewritten. */
+    void onNewOrigins(Origin oldOrigin) {
+        origins.remove(oldOrigin);
+        origins.addFirst(replica.nodeState);
+        origins.add(replica.shared);
+        unreplicated.removeIf(item -> item.origin().equals(oldOrigin));
+        watches.values().removeIf(item -> item.localCut.get(oldOrigin) > 0);
+        for (Wait wait : waits) {
+            wait.write = current(wait.write);
+            wait.viewChanged = false;
+        }
+    }
+
+    /** Returns the current version of an awaited write, which changes if the node state was rewritten. */
+    private LocalWrite current(LocalWrite write) {
+        Origin origin = write.origin();
+        boolean rewritten = origin.node().equals(replica.nodeState.node()) && origin.runId() < replica.nodeState.runId();
+        return rewritten ? new LocalWrite(write.key(), replica.nodeState, store.visibleVersion(replica.nodeState)) : write;
+    }
+
+    // ---- new watches ----
+
+    /** Registers a wait; see {@link StateCommand.AwaitReplication}. */
+    void addWait(long id, LocalWrite awaited, int members) {
+        LocalWrite write = current(awaited);
+        if (!origins.contains(write.origin()))
+            throw new IllegalArgumentException("only the node that made a write can wait for its replication");
+        if (write.version() > store.visibleVersion(write.origin()))
+            throw new IllegalArgumentException("unknown write: version " + write.version());
+        if (members > view.size())
+            throw new IllegalArgumentException("cannot wait for " + members + " replicas: only " + view.size() + " members are live");
+        if (members < -1) throw new IllegalArgumentException("members must be at least -1: " + members);
+        if (waits.size() >= MAX_WAITS)
+            throw new IllegalArgumentException("too many pending replication waits: the limit is " + MAX_WAITS);
+        waits.add(new Wait(id, write, members));
+        completeWaits();
+        startWatches();
+        if (!waits.isEmpty()) scheduleGossip();
+    }
+
+    void trackConvergence() {
+        if (!isTracking()) trackSinceNanos = replica.nowNanos;
+        trackUntilNanos = replica.nowNanos + TRACKING_NANOS;
+        if (!unreplicated.isEmpty()) scheduleGossip();
+    }
+
+    private boolean isTracking() {
+        return replica.nowNanos < trackUntilNanos;
+    }
+
+    /** Records a local write. */
+    void onLocalWrite(Origin origin) {
+        long sinceNanos = replica.nowNanos;
+        UnreplicatedWrite last = unreplicated.peekLast();
+        // Coalesce writes within one interval: only the age of the oldest matters.
+        if (last != null
+                && last.origin().equals(origin)
+                && sinceNanos - last.nanos() < replica.settings.intervalNanos()) {
+            unreplicated.pollLast();
+            sinceNanos = last.nanos();
+        }
+        unreplicated.addLast(new UnreplicatedWrite(origin, store.visibleVersion(origin), sinceNanos));
+        if (unreplicated.size() > MAX_UNREPLICATED) unreplicated.pollFirst();
+        onAdvanced();
+        if (isTracking()) scheduleGossip();
+    }
+
+    private void scheduleGossip() {
+        replica.setIfUnset(StateReplica.Timer.GOSSIP, replica.nowNanos + replica.settings.intervalNanos() / 4 + 1);
+    }
+
+    /** Starts watches for awaited updates that have none. */
+    private void startWatches() {
+        boolean tracking = isTracking() && !unreplicated.isEmpty();
+        if (waits.isEmpty() && !tracking) return;
+        VersionVector watched = VersionVector.EMPTY;
+        int own = 0;
+        for (Watch each : watches.values()) {
+            if (!each.isLocal() || each == collecting) continue;
+            if (!view.isFull(each.bits)) own++;
+            watched = watched.join(each.localCut);
+        }
+        if (own >= MAX_LOCAL_WATCHES) return;
+        for (Origin origin : origins) { // separate, so that a large value of one does not delay the other
+            long version = 0;
+            for (Wait each : waits)
+                if (each.write.origin().equals(origin)) version = Math.max(version, each.write.version());
+            if (tracking && own == 0)
+                for (UnreplicatedWrite each : unreplicated) if (each.origin().equals(origin)) version = Math.max(version, each.version());
+            if (version > watched.get(origin)) add(VersionVector.of(origin, version));
+        }
+    }
+
+    private Watch add(VersionVector cut) {
+        List<OriginVersion> versions = new ArrayList<>(cut.size());
+        for (int i = 0; i < cut.size(); i++) versions.add(new OriginVersion(cut.origin(i).hash(), cut.version(i), 0));
+        Watch watch = new Watch(replica.random.nextLong(), versions, cut, replica.nowNanos);
+        watches.put(watch.id, watch);
+        setOwnBit(watch);
+        sendDownTree(watch, view.size() - 1);
+        return watch;
+    }
+
+    /** Sends a watch to the next {@code count} members: to the first of each branch, which forwards it to the rest. */
+    private void sendDownTree(Watch watch, int count) {
+        for (int branch = 1, first = 0; branch <= BRANCHES; branch++) {
+            int end = (int) ((long) count * branch / BRANCHES);
+            if (end > first) send(view.after(first + 1), watch, false, end - first - 1);
+            first = end;
+        }
+    }
+
+    /** Replies to the parent once the whole subtree has the cut. */
+    private void replyIfComplete(Watch watch) {
+        Address parent = watch.parent;
+        if (parent == null || !view.containsSubtree(watch.subtree, watch.bits)) return;
+        watch.parent = null;
+        send(parent, watch, true, 0);
+    }
+
+    // ---- gossip ----
+
+    void gossip() {
+        startWatches();
+        // Complete waits first: a lone node has no peer to ask.
+        completeWaits();
+        long nowNanos = replica.nowNanos;
+        long next = Long.MAX_VALUE;
+        for (Iterator<Watch> iterator = watches.values().iterator(); iterator.hasNext(); ) {
+            Watch watch = iterator.next();
+            if (isCold(watch)) {
+                if (watch.isLocal() || nowNanos - watch.changedNanos > WATCH_TTL_NANOS) iterator.remove();
+                continue;
+            }
+            if (watch.nextNanos <= nowNanos) push(watch);
+            next = Math.min(next, watch.nextNanos);
+        }
+        if (next == Long.MAX_VALUE && (!waits.isEmpty() || isTracking() && !unreplicated.isEmpty()))
+            next = nowNanos + replica.settings.intervalNanos();
+        if (next < Long.MAX_VALUE) replica.timers.set(StateReplica.Timer.GOSSIP, next);
+    }
+
+    private int hotRounds() {
+        return 36 - Integer.numberOfLeadingZeros(view.size());
+    }
+
+    // Returns whether a watch was gossiped often enough without progress. An incomplete local watch continues with
+    // backoff.
+    private boolean isCold(Watch watch) {
+        return watch.idleRounds >= hotRounds() && (!watch.isLocal() || view.isFull(watch.bits));
+    }
+
+    private void push(Watch watch) {
+        long period = replica.settings.intervalNanos();
+        int late = Math.clamp(watch.idleRounds - hotRounds(), 0, 10);
+        watch.nextNanos = replica.nowNanos + Math.min(period << late, 10 * period);
+        watch.idleRounds++;
+        Address peer = replica.randomPeer();
+        if (peer != null) send(peer, watch, false, 0);
+    }
+
+    private void send(Address to, Watch watch, boolean reply, int subtree) {
+        replica.send(
+                to, new StateMessage.Watch(watch.id, view.hash(), watch.cut, watch.bits.toByteArray(), reply, subtree));
+    }
+
+    void onMessage(Address from, StateMessage.Watch message) {
+        BitSet remote = BitSet.valueOf(message.bits());
+        if (message.view() != view.hash() || remote.length() > view.size()) return; // the bits belong to another view
+        Watch watch = watches.get(message.id());
+        if (watch == null) {
+            if (watches.size() >= MAX_WATCHES && !makeRoom()) return;
+            watch = new Watch(message.id(), List.copyOf(message.cut()), VersionVector.EMPTY, replica.nowNanos);
+            watches.put(watch.id, watch);
+        }
+        if (!watch.cut.equals(message.cut())) return;
+        int before = watch.bits.cardinality();
+        watch.bits.or(remote);
+        if (watch.bits.cardinality() > before) onProgress(watch);
+        setOwnBit(watch);
+        int subtree = Math.min(message.subtree(), view.size() - 1);
+        if (subtree == 0 && !message.reply() && !watch.bits.equals(remote)) {
+            send(from, watch, true, 0);
+        } else if (!message.reply()) {
+            if (!view.isFull(remote)) {
+                watch.parent = from;
+                watch.subtree = subtree;
+            }
+            if (replica.budget.available(replica.nowNanos) > 0) sendDownTree(watch, subtree); // a forged packet costs one per member
+            replyIfComplete(watch);
+        }
+        completeWaits();
+    }
+
+    private boolean makeRoom() {
+        for (Watch watch : watches.values()) {
+            if (watch.isLocal()) continue;
+            watches.remove(watch.id);
+            return true;
+        }
+        return false;
+    }
+
+    private void onProgress(Watch watch) {
+        boolean full = view.isFull(watch.bits);
+        watch.idleRounds = full ? hotRounds() : 0; // nodes that lack the result ask for it
+        watch.changedNanos = replica.nowNanos;
+        // Give the tree time, more so when latency is high: gossip would add load to a busy network.
+        long treeTimeoutNanos = Math.max(replica.settings.intervalNanos(), 2 * meanCompletionNanos);
+        watch.nextNanos = Math.max(watch.nextNanos, watch.sinceNanos + treeTimeoutNanos);
+        scheduleGossip();
+        replyIfComplete(watch);
+        if (!full) return;
+        meanCompletionNanos += (Math.min(replica.nowNanos - watch.sinceNanos, MAX_COMPLETION_SAMPLE_NANOS) - meanCompletionNanos) / 4;
+        if (watch.isLocal()) sendDownTree(watch, view.size() - 1);
+        collect(watch);
+    }
+
+    private void setOwnBit(Watch watch) {
+        if (watch.bits.get(view.self())) return;
+        for (OriginVersion entry : watch.cut) {
+            OriginLog log = store.logs.get(entry.origin());
+            if (log == null || log.visibleVersion() < entry.version()) return;
+        }
+        watch.bits.set(view.self());
+        onProgress(watch);
+    }
+
+    /** Re-evaluates the watches after this node has seen more updates. */
+    void onAdvanced() {
+        for (Watch watch : watches.values()) setOwnBit(watch);
+        if (!store.collector.isEmpty() && !replica.timers.isSet(StateReplica.Timer.COLLECT)) {
+            garbageSinceNanos = replica.nowNanos;
+            replica.timers.set(StateReplica.Timer.COLLECT, replica.nowNanos + replica.settings.collectNanos());
+        }
+        completeWaits();
+    }
+
+    /** Switches to a new view; {@code members} are ascending by name. */
+    void onMembersChanged(Collection<Member> members) {
+        LiveView before = view;
+        LiveView updated = new LiveView(members, replica.nodeState.node());
+        if (updated.hash() == before.hash()) return;
+        view = updated;
+        watches.values().removeIf(watch -> !watch.isLocal()); // their owners repeat them for the new view
+        for (Watch watch : watches.values()) {
+            watch.bits = updated.remap(before, watch.bits);
+            watch.parent = null;
+            watch.idleRounds = 0;
+            watch.nextNanos = 0;
+        }
+        for (Wait wait : waits) wait.viewChanged = true;
+        if (!watches.isEmpty() || !waits.isEmpty()) scheduleGossip();
+        for (Watch watch : watches.values()) if (view.isFull(watch.bits)) collect(watch);
+        completeWaits();
+    }
+
+    // ---- results ----
+
+    /** Completes the waits that are satisfied, and reports convergence. */
+    private void completeWaits() {
+        for (Iterator<Wait> iterator = waits.iterator(); iterator.hasNext(); ) {
+            Wait wait = iterator.next();
+            // A node that has not joined yet does not know the cluster's size.
+            if (wait.members <= 0 && replica.isJoining) continue;
+            // Failed members count, so that a minority partition cannot reach a quorum.
+            int majority = replica.members.all().size() / 2 + 1;
+            int required =
+                    wait.members > 0 ? wait.members : wait.members == 0 ? majority : Math.max(majority, view.size());
+            int seen = seenBy(wait.write.origin(), wait.write.version()).cardinality();
+            if (seen < required) continue;
+            iterator.remove();
+            replica.complete(wait.id, new ReplicationProgress(view.names(), seen, wait.viewChanged));
+        }
+        for (UnreplicatedWrite oldest; (oldest = unreplicated.peekFirst()) != null; unreplicated.pollFirst())
+            if (!view.isFull(seenBy(oldest.origin(), oldest.version()))) break;
+        if (reported == null && !isTracking()) return;
+        Convergence current = convergence();
+        boolean same = reported != null
+                && reported.upToDate() == current.upToDate()
+                && reported.members() == current.members()
+                && (reported.lagNanos() == 0) == (current.lagNanos() == 0);
+        if (same) return;
+        reported = isTracking() ? current : null;
+        replica.publish(new StateEvent.ConvergenceChanged(current));
+    }
+
+    /** The members of the view that are known to have an update of this node. */
+    private BitSet seenBy(Origin origin, long version) {
+        BitSet bits = new BitSet();
+        bits.set(view.self());
+        for (Watch watch : watches.values()) if (watch.localCut.covers(origin, version)) bits.or(watch.bits);
+        return bits;
+    }
+
+    Convergence convergence() {
+        UnreplicatedWrite oldest = unreplicated.peekFirst();
+        if (oldest == null) return new Convergence(view.size(), view.size(), 0);
+        BitSet upToDate = new BitSet();
+        upToDate.set(0, view.size());
+        for (Origin origin : origins)
+            if (unreplicated.stream().anyMatch(write -> write.origin().equals(origin)))
+                upToDate.and(seenBy(origin, store.visibleVersion(origin)));
+        // Writes older than the first request were not tracked until then, so their age does not count.
+        long sinceNanos = Math.max(oldest.nanos(), trackSinceNanos);
+        return new Convergence(upToDate.cardinality(), view.size(), Math.max(1, replica.nowNanos - sinceNanos));
+    }
+
+    // ---- tombstone collection ----
+
+    /**
+     * Starts a watch for the collectable tombstones. The first member of the view does this; the others take over after
+     * staggered delays.
+     */
+    void collectGarbage() {
+        if (store.collector.isEmpty()) {
+            garbageSinceNanos = Long.MAX_VALUE;
+            return;
+        }
+        long collectNanos = replica.settings.collectNanos();
+        replica.timers.set(StateReplica.Timer.COLLECT, replica.nowNanos + collectNanos);
+        collectUpTo(VersionVector.EMPTY);
+        long delay = view.self() == 0 ? 0 : collectNanos * (2 + Math.min(view.self(), 16));
+        if (replica.nowNanos - garbageSinceNanos < delay) return;
+        Watch running = collecting;
+        if (running != null && watches.containsValue(running) && !view.isFull(running.bits)) {
+            // A cut that includes node state which has since been dropped can never complete.
+            if (running.localCut.filter(origin -> store.logs.get(origin) == null).size() == 0) return;
+            watches.remove(running.id);
+        }
+        VersionVector cut = store.collector.cut(MAX_CUT);
+        if (cut.size() == 0) return;
+        collecting = add(cut);
+        scheduleGossip();
+    }
+
+    private void collect(Watch watch) {
+        VersionVector cut = VersionVector.EMPTY;
+        for (OriginVersion entry : watch.cut) {
+            OriginLog log = store.logs.get(entry.origin());
+            if (log != null) cut = cut.with(log.origin, entry.version());
+        }
+        collectUpTo(cut);
+    }
+
+    /** Collects what all members have seen, and prunes overlong version vectors regardless. */
+    void collectUpTo(VersionVector seenByAll) {
+        if (store.collector.isEmpty()) return;
+        if (store.collector.collect(seenByAll) + store.collector.pruneLongVectors(replica.members::hasEnded) > 0)
+            garbageSinceNanos = replica.nowNanos;
+    }
+}

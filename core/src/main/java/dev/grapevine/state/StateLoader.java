@@ -1,0 +1,101 @@
+package dev.grapevine.state;
+
+import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.transfer.ContentId;
+import dev.grapevine.wire.MalformedPacketException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Loads the records that {@link StatePersister} wrote in an earlier process of this node.
+ *
+ * <p>This runs in a cold JVM, which compiles a method after a few hundred calls but a loop only after 60,000
+ * iterations. So the long loops here and in {@link Snapshot#fill} all use {@link List#forEach}.
+ */
+final class StateLoader {
+    private final List<Saved> entries = new ArrayList<>();
+    private final List<Map.Entry<StateKey, Value>> nodeState = new ArrayList<>();
+    private final Map<ContentId, byte[]> contents = new LinkedHashMap<>();
+    private final Map<Origin, long[]> progress = new LinkedHashMap<>();
+    private final String self;
+    private Saved last = new Saved(StateKey.PROTOTYPE, Entry.ABSENT, Entry.ABSENT);
+    private boolean intact = true;
+    private boolean isFilled = true; // no entry lacks the bytes of a large value
+
+    StateLoader(String self) {
+        this.self = self;
+    }
+
+    /** Adds a batch of records; {@code isIntact} is false if the storage has lost any. */
+    void add(List<StorageRecord> records, boolean isIntact) {
+        intact &= isIntact;
+        records.forEach(this::add);
+    }
+
+    private void add(StorageRecord record) {
+        byte[] value = record.value();
+        try {
+            if (value != null) add(record.key(), value);
+        } catch (MalformedPacketException | IllegalArgumentException e) {
+            intact = false;
+        }
+    }
+
+    private void add(byte[] key, byte[] value) {
+        switch (key.length == 0 ? 0 : key[0]) {
+            case StorageCodec.ENTRY -> {
+                last = StorageCodec.entry(key, value, last);
+                isFilled &= last.known().isComplete();
+                entries.add(last);
+            }
+            case StorageCodec.NODE_STATE -> nodeState.add(Map.entry(StateKey.nodeState(self, StorageCodec.nodeStateName(key)), Value.of(value)));
+            case StorageCodec.CONTENT -> contents.put(StorageCodec.content(key), value);
+            case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
+            default -> intact = false;
+        }
+    }
+
+    /**
+     * Returns whether no record was lost or corrupt. Otherwise no origin counts as complete, which forces a full
+     * reconciliation.
+     */
+    boolean isIntact() {
+        return intact;
+    }
+
+    Set<ContentId> contents() {
+        return contents.keySet();
+    }
+
+    Set<Origin> origins() {
+        return progress.keySet();
+    }
+
+    /** The shared entries. */
+    Snapshot snapshot() {
+        if (!isFilled)
+            entries.replaceAll(saved -> {
+                Entry known = saved.known().filled(id -> Value.stored(id, contents.get(id)));
+                return new Saved(saved.key(), known, known.isComplete() ? known : saved.visible());
+            });
+        return new Snapshot(entries, vector(0), vector(1));
+    }
+
+    private VersionVector vector(int index) {
+        Map<Origin, Long> versions = new TreeMap<>();
+        if (intact) progress.forEach((origin, versionPair) -> versions.put(origin, versionPair[index]));
+        versions.values().removeIf(version -> version == 0);
+        return VersionVector.of(versions);
+    }
+
+    /** Fills an empty store. The node state gets new versions from {@code own}. */
+    void fill(StateStore store, Origin own) {
+        for (Origin origin : origins()) store.logs.of(origin); // the oldest first
+        snapshot().fill(store);
+        new Snapshot(store.renumberNodeState(own, nodeState), VersionVector.EMPTY, VersionVector.EMPTY).fill(store);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.grapevine.state;
+
+import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.transfer.ContentId;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the state changes to persist: all shared entries and this node's own node state. The cost of a change does
+ * not depend on the size of the state, because each origin's progress and each large value is a separate record.
+ */
+final class StatePersister {
+    private final StateStore store;
+    private final String self;
+    private final TreeSet<StateKey> changed = new TreeSet<>();
+    private final Set<ContentId> storedContents = new HashSet<>(); // only looked up
+    private final Set<ContentId> changedContents = new LinkedHashSet<>();
+    private final Set<OriginLog> progress = new LinkedHashSet<>(); // possibly not persisted yet
+    private final List<Origin> removedOrigins = new ArrayList<>();
+
+    StatePersister(StateStore store, String self) {
+        this.store = store;
+        this.self = self;
+        store.logs.setListeners(progress::add, removedOrigins::add);
+    }
+
+    void onReplaced(StateKey key, Entry before, Entry after) {
+        // Pruning a version vector needs no write: the disk may keep the longer one.
+        if (after.siblings().equals(before.siblings())
+                && !after.isTombstone()
+                && after.context().size() < before.context().size()) return;
+        if (key.isShared()) {
+            touch(after);
+            touch(before);
+        }
+        if (isPersistent(key)) changed.add(key);
+    }
+
+    private void touch(Entry entry) {
+        for (Sibling each : entry.siblings()) {
+            ContentId id = each.value().id();
+            if (id != null) changedContents.add(id);
+        }
+    }
+
+    /** Records what was loaded from disk, so that it is not written again. */
+    void onRestored(StateLoader loader) {
+        storedContents.addAll(loader.contents());
+        changedContents.addAll(loader.contents()); // remove those that no entry uses
+        changedContents.addAll(store.largeValues.ids());
+        for (Origin origin : loader.origins()) {
+            OriginLog log = store.logs.of(origin);
+            if (loader.isIntact()) log.markStored();
+            else {
+                log.storedComplete = -1; // the persisted progress is too high
+                store.logs.changed(log);
+            }
+        }
+    }
+
+    /** The changes since the last call; null if there are none. */
+    StateEvent.@Nullable Persist pollChanges() {
+        List<StorageRecord> records = new ArrayList<>();
+        for (ContentId id : changedContents) {
+            Value value = store.largeValues.get(id);
+            if (!store.largeValues.isShared(id)) {
+                if (storedContents.remove(id)) records.add(new StorageRecord(StorageCodec.key(id), null));
+            } else if (value != null && storedContents.add(id))
+                records.add(new StorageRecord(StorageCodec.key(id), value.bytes()));
+        }
+        changedContents.clear();
+        for (StateKey key : changed) records.add(recordOf(key).get());
+        progress.removeIf(log -> {
+            if (!log.origin.shared() || log.isStored()) return true;
+            // The disk keeps the unpruned vectors until one of their entries changes.
+            if (log.storedComplete == log.complete && changed.isEmpty()) return false;
+            log.markStored();
+            records.add(new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log)));
+            return true;
+        });
+        changed.clear();
+        for (Origin origin : removedOrigins) records.add(new StorageRecord(StorageCodec.key(origin), null));
+        removedOrigins.clear();
+        return records.isEmpty() ? null : new StateEvent.Persist(records);
+    }
+
+    /** Returns a full snapshot of the records. Other threads may call the suppliers, which do the encoding. */
+    List<Supplier<StorageRecord>> snapshot() {
+        List<Supplier<StorageRecord>> records = new ArrayList<>();
+        for (ContentId id : store.largeValues.ids()) {
+            Value value = store.largeValues.get(id);
+            if (value != null && store.largeValues.isShared(id))
+                records.add(() -> new StorageRecord(StorageCodec.key(id), value.bytes()));
+        }
+        for (StateKey key : store.entries().keySet()) if (isPersistent(key)) records.add(recordOf(key));
+        for (StateKey key : store.pending.keySet())
+            if (isPersistent(key) && !store.entries().containsKey(key)) records.add(recordOf(key));
+        for (OriginLog log : store.logs.allIncludingArchived())
+            if (log.origin.shared() && log.complete > 0) {
+                StorageRecord progress = new StorageRecord(StorageCodec.key(log.origin), StorageCodec.progress(log));
+                records.add(() -> progress);
+            }
+        return records;
+    }
+
+    private boolean isPersistent(StateKey key) {
+        return key.isShared() || key.owner().equals(self);
+    }
+
+    private Supplier<StorageRecord> recordOf(StateKey key) {
+        Entry known = store.known(key);
+        Entry visible = store.entries().getOrDefault(key, Entry.ABSENT);
+        return () -> {
+            byte[] value = null;
+            if (key.isShared() && !known.equals(Entry.ABSENT)) value = StorageCodec.value(new Saved(key, known, visible));
+            else if (!key.isShared() && known.hasValue())
+                value = known.latest().value().bytes();
+            return new StorageRecord(StorageCodec.key(key), value);
+        };
+    }
+}

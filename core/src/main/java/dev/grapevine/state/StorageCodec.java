@@ -1,0 +1,177 @@
+package dev.grapevine.state;
+
+import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.transfer.ContentId;
+import dev.grapevine.wire.Fields;
+import dev.grapevine.wire.MalformedPacketException;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import dev.grapevine.wire.Wire;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Consumer;
+
+/**
+ * Encodes replicated state for storage. The first byte of a key is its type:
+ * <ul>
+ * <li>{@code e}: a shared entry, followed by namespace and name as strings. The value is the entry in wire format. If a
+ *     large value is still missing, the previously visible entry follows, with the bytes of its own large values. The
+ *     common case of one small write has a compact form: a zero, the 8-byte origin, version, timestamp and value.
+ * <li>{@code f}: a key of this node's node state, followed by its name in UTF-8. The value is stored as is.
+ * <li>{@code c}: the bytes of a large shared value, followed by its content id.
+ * <li>{@code p}: the progress of a shared origin, followed by the 8-byte origin. The value has two versions: updates
+ *     are complete up to the first, and tombstones were collected up to the second.
+ * </ul>
+ */
+final class StorageCodec {
+    static final byte ENTRY = 'e';
+    static final byte NODE_STATE = 'f';
+    static final byte CONTENT = 'c';
+    static final byte PROGRESS = 'p';
+
+    private StorageCodec() {}
+
+    static byte[] key(StateKey key) {
+        if (key.isShared()) return bytes(ENTRY, out -> key.visitFields(out, ""));
+        byte[] name = key.name().getBytes(StandardCharsets.UTF_8);
+        return bytes(NODE_STATE, out -> out.raw(name, name.length));
+    }
+
+    static byte[] key(ContentId id) {
+        return bytes(CONTENT, id::visitFields);
+    }
+
+    static byte[] key(Origin origin) {
+        return bytes(PROGRESS, out -> out.i64(origin.runId()));
+    }
+
+    private static byte[] bytes(byte kind, Consumer<Fields> body) {
+        Fields out = Fields.growingWriter();
+        out.u8(kind);
+        body.accept(out);
+        return out.toByteArray();
+    }
+
+    private static Fields keyReader(byte[] key) {
+        return Fields.reader(ByteBuffer.wrap(key).position(1));
+    }
+
+    static String nodeStateName(byte[] key) {
+        return new String(key, 1, key.length - 1, StandardCharsets.UTF_8);
+    }
+
+    static ContentId content(byte[] key) {
+        return ContentId.NONE.visitFields(keyReader(key));
+    }
+
+    static Origin origin(byte[] key) {
+        return Origin.writer(keyReader(key).i64(0));
+    }
+
+    static byte[] progress(OriginLog log) {
+        Fields out = Fields.growingWriter();
+        for (long version : new long[] {log.complete, log.collected}) out.varint(version, 0, Origin.MAX_VERSION);
+        return out.toByteArray();
+    }
+
+    static long[] progress(byte[] value) {
+        Fields in = Fields.reader(ByteBuffer.wrap(value));
+        return new long[] {in.varint(0L, 0, Origin.MAX_VERSION), in.varint(0L, 0, Origin.MAX_VERSION)};
+    }
+
+    static byte[] value(Saved item) {
+        Sibling single = item.known().singleWrite();
+        if (single != null && single.value().isSmall()) return singleWrite(single);
+        Fields out = Fields.growingWriter();
+        item.known().visitFields(out, item.key());
+        if (item.known().isComplete() || item.visible().equals(Entry.ABSENT)) return out.toByteArray();
+        Fields visibleOut = Fields.growingWriter(); // interning restarts
+        item.visible().visitFields(visibleOut, item.key());
+        for (Sibling sibling : item.visible().siblings())
+            if (sibling.value().id() != null) visibleOut.bytes(sibling.value().bytes(), Value.MAX_BYTES);
+        out.raw(visibleOut.toByteArray(), visibleOut.position());
+        return out.toByteArray();
+    }
+
+    /**
+     * Decodes a shared entry without the bytes of its large values, which are stored under {@link #CONTENT}.
+     *
+     * @param previous any entry; the result shares equal objects with it
+     * @return the entry, and what is visible until those bytes arrive ({@link Entry#ABSENT} for nothing)
+     * @throws MalformedPacketException if the bytes are corrupt
+     */
+    static Saved entry(byte[] key, byte[] value, Saved previous) {
+        StateKey name = name(key, previous.key().namespace());
+        if (value.length > 0 && value[0] == 0) {
+            Entry single = Entry.side(singleWrite(value, previous.known().context()));
+            return new Saved(name, single, single);
+        }
+        ByteBuffer from = ByteBuffer.wrap(value);
+        Entry known = previous.known().visitFields(Fields.reader(from), name);
+        Entry visible = known.isComplete() ? known : Entry.ABSENT;
+        if (from.hasRemaining() && !known.isComplete())
+            visible = Entry.ABSENT
+                    .visitFields(Fields.reader(from), name)
+                    .filled(id -> Value.stored(id, Wire.bytes(from, Value.MAX_BYTES)));
+        if (from.hasRemaining() || !visible.isComplete())
+            throw new MalformedPacketException(Reason.BAD_VALUE, from.position());
+        return new Saved(name, known, visible);
+    }
+
+    private static byte[] singleWrite(Sibling single) {
+        byte[] value = single.value().bytes();
+        int size = 1 + Long.BYTES + Wire.varintSize(single.version()) + Wire.varintSize(single.timestamp()) + value.length;
+        ByteBuffer out =
+                ByteBuffer.allocate(size).put((byte) 0).putLong(single.origin().runId());
+        Wire.putVarint(out, single.version());
+        Wire.putVarint(out, single.timestamp());
+        return out.put(value).array();
+    }
+
+    // Decodes a key. This and the next three methods do most of the work of loading while the JVM is cold; avoiding a
+    // buffer makes them twice as fast.
+
+    private static StateKey name(byte[] key, String previousNamespace) {
+        try {
+            int namespaceAt = varintEnd(key, 1);
+            int nameLength = namespaceAt + (int) varint(key, 1, namespaceAt);
+            int nameAt = varintEnd(key, nameLength);
+            if (nameAt + varint(key, nameLength, nameAt) == key.length) {
+                String namespace = new String(key, namespaceAt, nameLength - namespaceAt, StandardCharsets.UTF_8);
+                String name = new String(key, nameAt, key.length - nameAt, StandardCharsets.UTF_8);
+                return StateKey.shared(namespace.equals(previousNamespace) ? previousNamespace : namespace, name); // share equal strings
+            }
+        } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
+            // reported below
+        }
+        throw new MalformedPacketException(Reason.BAD_VALUE, 0);
+    }
+
+    private static Sibling singleWrite(byte[] value, VersionVector previous) {
+        int versionAt = 1 + Long.BYTES;
+        int timestampAt = varintEnd(value, versionAt);
+        int bytesAt = varintEnd(value, timestampAt);
+        long version = varint(value, versionAt, timestampAt);
+        if (version <= 0 || version > Origin.MAX_VERSION || value.length - bytesAt > Value.INLINE_BYTES)
+            throw new MalformedPacketException(Reason.BAD_VALUE, versionAt);
+        long runId = 0;
+        for (int i = 1; i < versionAt; i++) runId = runId << 8 | value[i] & 0xFF;
+        Origin origin = previous.size() > 0 && previous.origin(0).runId() == runId ? previous.origin(0) : Origin.writer(runId);
+        byte[] bytes = Arrays.copyOfRange(value, bytesAt, value.length);
+        return new Sibling(origin, version, varint(value, timestampAt, bytesAt), Value.of(bytes));
+    }
+
+    /** Returns the offset after the varint at {@code from}. */
+    private static int varintEnd(byte[] bytes, int from) {
+        int at = from;
+        while (at < bytes.length && bytes[at] < 0) at++;
+        if (at >= bytes.length) throw new MalformedPacketException(Reason.TRUNCATED, from);
+        return at + 1;
+    }
+
+    private static long varint(byte[] bytes, int from, int end) {
+        long number = 0;
+        for (int at = end - 1; at >= from; at--) number = number << 7 | bytes[at] & 0x7F;
+        return number;
+    }
+}

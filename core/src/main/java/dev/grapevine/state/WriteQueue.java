@@ -1,0 +1,116 @@
+package dev.grapevine.state;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queues local writes and applies them at the rate that flow control allows. Queued writes to the same key are
+ * coalesced, unless they carry a causal context.
+ */
+final class WriteQueue {
+    private static final int MAX_QUEUED = 10_000;
+
+    private final StateReplica replica;
+    private final LinkedHashMap<Object, QueuedWrite> queue = new LinkedHashMap<>();
+
+    private static final class QueuedWrite {
+        final StateKey key;
+        final List<Long> ids = new ArrayList<>(1);
+        byte @Nullable [] value;
+
+        @Nullable
+        VersionVector context;
+
+        boolean timestamped;
+        boolean isIncrement;
+        long delta; // counter increment
+
+        QueuedWrite(StateKey key) {
+            this.key = key;
+        }
+    }
+
+    WriteQueue(StateReplica replica) {
+        this.replica = replica;
+    }
+
+    void submit(long id, StateCommand.Write write) {
+        check(write.key(), write.value());
+        VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
+        boolean isUrgent = write.key().isRingKey();
+        QueuedWrite queued =
+                isUrgent ? new QueuedWrite(write.key()) : enqueue(context == null ? write.key() : new Object(), write.key());
+        queued.ids.add(id);
+        queued.value = write.value();
+        queued.context = context;
+        queued.timestamped = write.timestamped();
+        if (isUrgent) apply(queued);
+        else admit();
+    }
+
+    void submit(long id, StateCommand.Increment count) {
+        StateKey key = CounterState.key(count.counter(), replica.nodeState.node());
+        if (count.delta() == Long.MIN_VALUE || Math.abs(count.delta()) > CounterState.MAX_STEP)
+            throw new IllegalArgumentException(
+                    "counter delta must be at most " + CounterState.MAX_STEP + " in magnitude: " + count.delta());
+        QueuedWrite queued = enqueue(key, key);
+        queued.ids.add(id);
+        queued.delta += count.delta();
+        queued.isIncrement = true;
+        admit();
+    }
+
+    private QueuedWrite enqueue(Object slot, StateKey key) {
+        replica.flow.onWrite(replica.nowNanos);
+        if (queue.size() >= MAX_QUEUED && !queue.containsKey(slot))
+            throw new IllegalArgumentException("write queue is full, the limit is " + MAX_QUEUED + ": reduce the write rate below " + Math.round(replica.flow.allowed()) + " per second");
+        return queue.computeIfAbsent(slot, absent -> new QueuedWrite(key));
+    }
+
+    private void check(StateKey key, byte @Nullable [] value) {
+        StateStore store = replica.store;
+        StateSettings settings = replica.settings;
+        if (!key.isShared() && !key.owner().equals(replica.nodeState.node()))
+            throw new IllegalArgumentException("only " + key.owner() + " can change its own node state");
+        if (value == null) return;
+        Value.checkSize(value);
+        Entry known = store.get(key);
+        if ((known == null || !known.hasValue()) && store.size() >= settings.maxEntries())
+            throw new IllegalArgumentException(
+                    "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
+        long bytes = store.largeValues.bytes() + value.length;
+        if (bytes > settings.maxBytes())
+            throw new IllegalArgumentException("state is too large: a value of " + value.length + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
+    }
+
+    /** Applies queued writes as far as the rate allows. */
+    void admit() {
+        while (!queue.isEmpty()) {
+            if (!replica.flow.tryAcquire(replica.nowNanos)) {
+                replica.timers.set(StateReplica.Timer.ADMIT, replica.flow.nextNanos());
+                return;
+            }
+            apply(queue.pollFirstEntry().getValue());
+        }
+    }
+
+    private void apply(QueuedWrite write) {
+        Origin origin = write.key.isShared() ? replica.shared : replica.nodeState;
+        StateStore store = replica.store;
+        byte[] value =
+                write.isIncrement ? CounterState.add(store.get(write.key), replica.nodeState.runId(), write.delta) : write.value;
+        long version = value == null && !write.timestamped
+                ? store.remove(origin, write.key, write.context)
+                : store.put(
+                        origin,
+                        write.key,
+                        write.context,
+                        value == null ? Value.DELETED : Value.of(value),
+                        write.timestamped ? replica.clock.next() : 0);
+        LocalWrite result = new LocalWrite(write.key, origin, version);
+        for (long id : write.ids) replica.complete(id, result);
+        if (version > 0) replica.onLocalWrite(origin);
+    }
+}

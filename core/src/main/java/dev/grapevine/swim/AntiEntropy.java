@@ -1,0 +1,247 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import java.util.Arrays;
+
+/**
+ * Anti-entropy for the member table.
+ *
+ * <p>Probes carry a digest of the whole table, so equal tables cost nothing. On a mismatch, bucket hashes locate the
+ * differing buckets, summaries of those locate the differing members, and only their records are sent. The exchange is
+ * stateless: each message contains everything needed to reply to it.
+ */
+final class AntiEntropy {
+    private static final int MAX_SUMMARY = 120; // members per summary, to fit a packet
+    private static final int MAX_PULL = 240; // 960 bytes, to fit a packet
+    private static final int MAX_SERVED = 64; // requests served per gossip interval
+    private static final int MAX_RESPONSE_BYTES = 11_200; // per response: eight packets
+    private static final int CATCH_UP_PROBES = 12; // maximum probes in one catch-up burst
+    private static final int FORCED_SYNC_INTERVALS = 10; // after this long, compare even while updates are spreading
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final Prober prober;
+    private long startedNanos = Long.MIN_VALUE / 2;
+    private int catchUpProbes; // remaining in the catch-up burst
+    private long servedSinceNanos;
+    private int served;
+
+    AntiEntropy(MembershipContext context, MemberList memberList, Prober prober) {
+        this.context = context;
+        this.memberList = memberList;
+        this.prober = prober;
+    }
+
+    /** Handles a peer's digest. A mismatch may start a comparison. */
+    void onDigest(Route from, int digest) {
+        if (digest == context.digest()) {
+            onEqual();
+            return;
+        }
+        long gossip = context.settings.gossipIntervalNanos();
+        long sinceSync = context.nowNanos - startedNanos;
+        // Updates in flight explain a mismatch. Wait until they should have arrived.
+        long quiet = context.nowNanos - context.changedNanos;
+        boolean isDue = isCatchingUp()
+                ? quiet >= gossip / 4 && sinceSync >= gossip / 4
+                : sinceSync >= context.settings.probeIntervalNanos() && quiet >= 2 * gossip && context.queue.isEmpty();
+        if (isDue || sinceSync >= FORCED_SYNC_INTERVALS * context.settings.probeIntervalNanos()) request(from);
+    }
+
+    /** Compares tables with a member that has just returned, even while other updates are spreading. */
+    void onReturn(Route returned) {
+        if (context.nowNanos - startedNanos >= 2 * context.settings.gossipIntervalNanos()) request(returned);
+    }
+
+    /** Handles this node's admission, after which it lacks all shared state. */
+    void onJoined(Route from) {
+        if (!isCatchingUp() && !from.isStream()) context.effects.add(new Membership.Effect.DigestMismatch(from.address()));
+        startCatchUp();
+    }
+
+    /**
+     * Starts a catch-up burst after a join or a mass change: probes in quick succession until two members' digests
+     * match.
+     */
+    void startCatchUp() {
+        catchUpProbes = CATCH_UP_PROBES;
+        long dueNanos = context.nowNanos + context.jittered(context.settings.gossipIntervalNanos() / 2);
+        if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue())) context.timers.set(new Timer.ProbeDue(), dueNanos);
+    }
+
+    /** The time until the next regular probe. */
+    long nextProbeDelayNanos() {
+        if (catchUpProbes == 0) return context.flapDamper.probeIntervalNanos();
+        catchUpProbes--;
+        return context.jittered(context.settings.gossipIntervalNanos() / 2);
+    }
+
+    /** Returns whether this node is catching up. Members that are new to it are then mostly known to the others. */
+    boolean isCatchingUp() {
+        return catchUpProbes > 0;
+    }
+
+    /** Records that a peer's table equals ours. */
+    private void onEqual() {
+        catchUpProbes = Math.max(0, catchUpProbes - CATCH_UP_PROBES / 2);
+    }
+
+    void request(Route to) {
+        startedNanos = context.nowNanos;
+        int bits = TableDigest.bits(context.table.size());
+        if (context.view().needsAgreement())
+            context.send(to, new Message.SyncRequest(bits, TableDigest.buckets(context.table, bits)));
+        context.effects.add(new Membership.Effect.DigestMismatch(to.address()));
+    }
+
+    void onRequest(Message.SyncRequest request, Route from) {
+        if (context.nowNanos - servedSinceNanos >= context.settings.gossipIntervalNanos()) {
+            servedSinceNanos = context.nowNanos;
+            served = 0;
+        }
+        if (++served > MAX_SERVED) return;
+        int bits = request.bits();
+        int[] remote = request.hashes();
+        int[] local = TableDigest.buckets(context.table, bits);
+        int buckets = 1 << bits;
+        // The response is size-limited. A random start lets repeated requests cover all buckets.
+        int offset = context.random.nextInt(buckets);
+        int budget = MAX_RESPONSE_BYTES;
+        boolean same = true;
+        for (int i = 0; i < buckets && budget > 0; i++) {
+            int bucket = offset + i & buckets - 1;
+            if (local[bucket] == remote[bucket]) continue;
+            same = false;
+            budget -= remote[bucket] == 0 ? sendAll(bits, bucket, from) : sendSummary(bits, bucket, from);
+        }
+        if (same) context.send(from, new Message.SyncPull(new int[0]));
+    }
+
+    private int[] inBucket(int bucket, int bits) {
+        long from = (long) bucket << 64 - bits;
+        return context.table.between(from, from + (-1L >>> bits));
+    }
+
+    private int sendAll(int bits, int bucket, Route to) {
+        int bytes = 0;
+        for (int row : inBucket(bucket, bits)) {
+            Member member = context.table.member(row);
+            if (member.status() == Status.LEFT) continue;
+            context.send(to, new Message.MemberRecord(member));
+            bytes += MessageCodec.sizeBytes(member);
+        }
+        return bytes;
+    }
+
+    private int sendSummary(int bits, int bucket, Route to) {
+        long[] rows = Arrays.stream(inBucket(bucket, bits))
+                .filter(row -> context.table.member(row).status() != Status.LEFT)
+                .mapToLong(row -> (long) (tag(row) ^ Integer.MIN_VALUE) << 32 | row) // in the order of unsigned tags
+                .sorted()
+                .toArray();
+        int low = 0;
+        for (int start = 0; start == 0 || start < rows.length; start += MAX_SUMMARY) {
+            int count = Math.min(rows.length - start, MAX_SUMMARY);
+            int[] names = new int[count];
+            int[] versions = new int[count];
+            for (int i = 0; i < count; i++) {
+                names[i] = tag((int) rows[start + i]);
+                versions[i] = context.table.versionHash((int) rows[start + i]);
+            }
+            int high = start + count == rows.length ? -1 : names[count - 1];
+            context.send(to, new Message.SyncSummary(bits, bucket, low, high, names, versions));
+            low = high + 1;
+        }
+        return 16 + 8 * rows.length;
+    }
+
+    private int tag(int row) {
+        return TableDigest.nameTag(context.table.hash(row));
+    }
+
+    void onSummary(Message.SyncSummary summary, Route from) {
+        int[] tags = summary.nameTags();
+        int[] pull = tags.clone(); // names that we lack move to the front
+        boolean[] known = new boolean[tags.length];
+        for (int row : inBucket(summary.bucket(), summary.bits())) {
+            Member member = context.table.member(row);
+            int tag = tag(row);
+            if (Integer.compareUnsigned(tag, summary.low()) < 0 || Integer.compareUnsigned(tag, summary.high()) > 0)
+                continue;
+            int index = 0; // a bucket holds few members
+            while (index < tags.length && (tags[index] != tag || known[index])) index++;
+            boolean listed = index < tags.length;
+            if (listed) known[index] = true;
+            // Only a peer that still lists a member needs to know that it left.
+            boolean differs = listed && summary.versions()[index] != context.table.versionHash(row);
+            if (differs || !listed && member.status() != Status.LEFT) context.send(from, new Message.MemberRecord(member));
+            if (differs && member.status() == Status.FAILED) prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
+        }
+        int missing = 0;
+        for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!known[i]) pull[missing++] = tags[i];
+        if (missing > 0) context.send(from, new Message.SyncPull(Arrays.copyOf(pull, missing)));
+    }
+
+    void onPull(Message.SyncPull pull, Route from) {
+        if (pull.nameTags().length == 0) {
+            // An empty pull is the reply to a request: nothing differs.
+            onEqual();
+            return;
+        }
+        int[] requested = pull.nameTags().clone();
+        Arrays.sort(requested);
+        int budget = MAX_RESPONSE_BYTES;
+        for (int i = 0; i < context.table.size() && budget > 0; i++) {
+            Member member = context.table.member(i);
+            if (member.status() == Status.LEFT || Arrays.binarySearch(requested, tag(i)) < 0) continue;
+            context.send(from, new Message.MemberRecord(member));
+            budget -= MessageCodec.sizeBytes(member);
+        }
+    }
+
+    void onMemberRecord(Message.MemberRecord record, Route from) {
+        Member claim = record.member();
+        int row = context.table.row(claim.name());
+        if (row == context.self.row) {
+            memberList.self.onClaim(claim.generation(), claim.incarnation(), claim.status(), claim, from);
+            return;
+        }
+        Member local = row < 0 ? null : context.table.member(row);
+        if (local != null && !local.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) {
+            // Our record is newer. Send it back, so that one exchange updates both sides.
+            if (claim.isOlderThan(local.generation(), local.incarnation(), local.status())
+                    && local.versionHash() != claim.versionHash()) context.send(from, new Message.MemberRecord(local));
+            if (claim.isLive() && local.status() == Status.FAILED)
+                prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
+            return;
+        }
+        switch (claim.status()) {
+            case ALIVE -> {
+                // The other nodes already know these members.
+                if (local == null && isCatchingUp()) memberList.applyAliveQuietly(claim, 1, from);
+                else memberList.applyAlive(claim, 1, from);
+            }
+            case SUSPECT -> {
+                memberList.applyAlive(claim, 1, from);
+                MemberState suspect = context.table.state(claim.name());
+                if (suspect != null && suspect.suspicion == null && suspect.member.isLive()) prober.checkClaim(suspect, claim);
+            }
+            case FAILED -> {
+                if (local == null) memberList.addFailed(claim, from);
+                else if (local.isLive()) {
+                    if (local.generation() < claim.generation()) memberList.applyAlive(claim, 1, from);
+                    prober.checkClaim(context.table.state(row), claim);
+                } else {
+                    MemberState state = context.table.state(row);
+                    memberList.replace(state, claim);
+                    memberList.scheduleReconnect(state);
+                }
+            }
+            case LEFT -> {
+                String name = claim.name();
+                memberList.onLeft(new Message.Update.Left(name, claim.generation(), claim.incarnation(), name, 1), from);
+            }
+        }
+    }
+}

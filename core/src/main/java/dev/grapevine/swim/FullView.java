@@ -1,0 +1,127 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Observation;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.Update;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps every member in the table. Updates are gossiped, and failures go through SWIM's suspicion mechanism. */
+final class FullView implements ViewStrategy {
+    private static final int MAX_ALL_TO_ALL = 16; // up to this size every member may compare tables with every other
+    private static final int LEAVE_ROUNDS = 3;
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final SuspicionTracker suspicions;
+    private final Prober prober;
+    private final AntiEntropy antiEntropy;
+    private final MemberAnnouncer announcer;
+    private final JoinHandler joinHandler;
+
+    FullView(MembershipContext context, MemberList memberList, SuspicionTracker suspicions, AntiEntropy antiEntropy, MemberAnnouncer announcer, JoinHandler joinHandler) {
+        this.context = context;
+        this.memberList = memberList;
+        this.suspicions = suspicions;
+        this.prober = suspicions.prober;
+        this.antiEntropy = antiEntropy;
+        this.announcer = announcer;
+        this.joinHandler = joinHandler;
+    }
+
+    @Override
+    public void onMessage(Route from, Message message, boolean leaving) {
+        switch (message) {
+            case Message.Ping ping -> prober.onPing(ping, from, leaving, antiEntropy);
+            case Message.Ack ack -> {
+                announcer.onAck(ack.sequence());
+                prober.onAck(ack, from, antiEntropy);
+            }
+            case Message.PingRequest request -> prober.onPingRequest(request, from);
+            case Message.Nack nack -> prober.onNack(nack, from);
+            case Message.ConfirmRequest request -> prober.onConfirmRequest(request, from);
+            case Message.Join join -> {
+                if (!leaving) joinHandler.onJoin(join, from);
+            }
+            case Message.Announce announce -> {
+                if (!leaving) announcer.onAnnounce(announce, from);
+            }
+            case Message.SyncRequest request -> antiEntropy.onRequest(request, from);
+            case Message.SyncSummary summary -> antiEntropy.onSummary(summary, from);
+            case Message.SyncPull pull -> antiEntropy.onPull(pull, from);
+            case Message.MemberRecord record -> antiEntropy.onMemberRecord(record, from);
+            case Message.NameConflict conflict -> memberList.self.onNameConflict(conflict.other(), conflict.ageMillis(), from);
+            case Message.ObservedAddress(Address address) -> memberList.self.onObservedAddress(address, from);
+            case Message.Overlay overlay -> {} // only for partial views
+            case Update.Alive alive -> onAlive(alive, from);
+            case Update.Suspect suspect -> suspicions.onSuspect(suspect, from);
+            case Update.Failed failed -> suspicions.onFailed(failed, from);
+            case Update.Left left -> memberList.onLeft(left, from);
+        }
+    }
+
+    private void onAlive(Update.Alive alive, Route from) {
+        Member known = context.table.member(alive.name());
+        boolean failed = known != null && known.status() == Status.FAILED;
+        boolean isNew = known == null && antiEntropy.isCatchingUp()
+                ? memberList.applyAliveQuietly(alive.member(), alive.hops(), from)
+                : memberList.applyAlive(alive.member(), alive.hops(), from);
+        if (alive.hops() == 0) joinHandler.sendObservedAddress(alive.member(), from);
+        boolean firstHand =
+                alive.hops() == 0 && from.address().equals(alive.member().address());
+        if (!isNew || !failed || !firstHand) return;
+        // A failed member is back. If a partition healed, its whole side returns with it. In a large cluster many nodes
+        // learn this at once, so only nodes whose own probe the member acked follow up.
+        MemberState state = context.table.state(alive.name());
+        boolean acked = state != null && state.ackedNanos == context.nowNanos;
+        if (acked) joinHandler.onReturned(alive.member());
+        if (acked || context.table.size() <= MAX_ALL_TO_ALL) antiEntropy.onReturn(from);
+    }
+
+    @Override
+    public void tick() {}
+
+    @Override
+    public @Nullable MemberState nextToProbe() {
+        return memberList.nextToProbe(antiEntropy.isCatchingUp());
+    }
+
+    @Override
+    public void onProbeInterval() {}
+
+    @Override
+    public void onProbeFailed(MemberState member, List<Observation> observations) {
+        suspicions.onProbeFailed(member, observations);
+    }
+
+    @Override
+    public boolean needsAgreement() {
+        return true;
+    }
+
+    @Override
+    public void disseminate(Update update) {
+        context.enqueue(update);
+    }
+
+    @Override
+    public void contactSeed(Address seed, boolean udpFailed) {
+        Message join = new Message.Join(context.self.member, seed);
+        context.send(seed, join);
+        // TCP may get through where UDP is blocked.
+        if (udpFailed)
+            context.effects.add(new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
+    }
+
+    @Override
+    public int beginLeave() {
+        return LEAVE_ROUNDS;
+    }
+
+    @Override
+    public List<Address> passiveView() {
+        return List.of();
+    }
+}

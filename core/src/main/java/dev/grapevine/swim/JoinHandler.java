@@ -1,0 +1,174 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.Announce.Kind;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Handles join requests, and announces members that return after a partition.
+ *
+ * <p>A single joiner gets the member table immediately and is announced shortly after, batched with the next joiners.
+ * Concurrent joiners are briefly delayed and admitted as a group: {@link MemberAnnouncer} then sends each member the
+ * announcement once and each joiner the whole table. So N joins cost every node one table, and the seed no more than
+ * the others. In a large cluster even a single joiner takes this path.
+ *
+ * <p>When a partition heals, the whole other side returns at once. Individual updates would fill every gossip queue for
+ * many rounds, so returns are batched too.
+ */
+final class JoinHandler {
+    private static final int MIN_JOIN_GROUP = 3; // smaller groups are admitted one by one
+    private static final int MIN_RETURN_GROUP = 8; // fewer are left to gossip
+    private static final int MAX_BATCH = 50_000;
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final Prober prober;
+    private final MemberAnnouncer announcer;
+    private final Map<Kind, Map<String, Member>> batches = new EnumMap<>(Kind.class); // batches to announce
+    private long admittedNanos = Long.MIN_VALUE / 2;
+    private long groupNanos = Long.MIN_VALUE / 2; // when the last group was admitted
+
+    JoinHandler(MembershipContext context, MemberList memberList, Prober prober, MemberAnnouncer announcer) {
+        this.context = context;
+        this.memberList = memberList;
+        this.prober = prober;
+        this.announcer = announcer;
+    }
+
+    void onJoin(Message.Join join, Route from) {
+        Member joiner = join.self();
+        memberList.self.onObservedAddress(join.to(), from);
+        int row = context.table.row(joiner.name());
+        if (row < 0 || context.table.member(row).isPlausibleSuccessor(joiner.generation(), joiner.incarnation())) {
+            if (row < 0 || context.table.member(row).address().equals(joiner.address())) {
+                if (row != context.self.row) admit(joiner, from);
+            } else if (row == context.self.row) {
+                memberList.self.challenge(joiner, from);
+            } else if (!context.table.member(row).isLive()) {
+                admit(joiner, from);
+            } else {
+                // A live member keeps its name.
+                MemberState holder = context.table.state(row);
+                prober.probe(holder, Prober.Purpose.NAME_CONFLICT, acked -> {
+                    if (acked)
+                        context.send(
+                                from,
+                                new Message.NameConflict(
+                                        holder.member,
+                                        LocalMember.HAS_PEERS_BONUS_MILLIS + (context.nowNanos - holder.sinceNanos()) / 1_000_000));
+                    else admit(joiner, from);
+                });
+            }
+        }
+        sendObservedAddress(joiner, from);
+    }
+
+    // Tells a peer the source address of its packet, because a multi-homed node cannot know which of its addresses is
+    // reachable.
+    void sendObservedAddress(Member peer, Route from) {
+        if (!from.isStream() && !from.address().equals(peer.address()))
+            context.send(from, new Message.ObservedAddress(from.address()));
+    }
+
+    /**
+     * Returns whether {@code claim} can come from the known process. Only that process increments its own incarnation.
+     */
+    private static boolean isSameProcess(Member known, Member claim) {
+        if (known.generation() != claim.generation()) return false;
+        if (!known.address().equals(claim.address())) return claim.incarnation() > known.incarnation();
+        int removal = known.status() == Status.LEFT ? 1 : 0; // a force-leave increments the incarnation
+        return claim.incarnation() >= known.incarnation() - removal;
+    }
+
+    /**
+     * Admits a node. It proposes a generation from its clock; if an earlier process with that name had a higher one, it
+     * is assigned the next generation above that.
+     */
+    private void admit(Member claim, Route from) {
+        int row = context.table.row(claim.name());
+        Member known = memberList.latest(claim);
+        boolean needsNewGeneration = known.generation() >= claim.generation() && !isSameProcess(known, claim);
+        if (needsNewGeneration && row >= 0 && isStaleJoin(claim, row)) return; // a new process will retry
+        boolean isRetry = !needsNewGeneration && row >= 0 && known.generation() == claim.generation();
+        if (needsNewGeneration) admitNow(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
+        else if (isRetry || from.isStream()) {
+            // The table may still be on its way.
+            long sentNanos = isRetry && known.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
+            if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2) admitNow(claim, from);
+        } else {
+            boolean small = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
+            boolean massJoin = !small || groupNanos == admittedNanos;
+            long dueNanos = admittedNanos + context.settings.gossipIntervalNanos() / (massJoin ? 4 : 200);
+            if (!small || context.nowNanos < dueNanos || batches.containsKey(Kind.JOINED))
+                addToBatch(Kind.JOINED, claim, dueNanos);
+            else {
+                admittedNanos = context.nowNanos;
+                admitNow(claim, from);
+            }
+        }
+    }
+
+    /** Returns whether this may be a delayed join that the known process sent just before a refutation. */
+    private boolean isStaleJoin(Member claim, int row) {
+        Member known = context.table.member(row);
+        return known.isLive()
+                && known.generation() == claim.generation()
+                && known.address().equals(claim.address())
+                && context.nowNanos - context.table.provenance(row).atNanos() < 2 * context.settings.seedRetryNanos();
+    }
+
+    /** Adds a member to the batch that is announced at {@code dueNanos}. */
+    private void addToBatch(Kind kind, Member member, long dueNanos) {
+        Map<String, Member> batch = batches.computeIfAbsent(kind, key -> new LinkedHashMap<>());
+        if (batch.isEmpty()) context.timers.set(new Timer.AnnounceDue(kind), Math.max(context.nowNanos, dueNanos));
+        if (batch.size() < MAX_BATCH) batch.put(member.name(), member);
+    }
+
+    /** Handles a failed member that has acked a probe from this node. */
+    void onReturned(Member member) {
+        addToBatch(Kind.RETURNED, member, context.nowNanos + context.settings.gossipIntervalNanos() / 4);
+    }
+
+    void flushBatch(Kind kind) {
+        Map<String, Member> batch = batches.remove(kind);
+        if (batch == null) return;
+        if (kind == Kind.JOINED) {
+            admittedNanos = context.nowNanos;
+            if (batch.size() < MIN_JOIN_GROUP && context.table.live() <= MemberAnnouncer.SMALL_CLUSTER) {
+                for (Member joiner : batch.values()) admitNow(joiner, Route.datagram(joiner.address()));
+                return;
+            }
+            groupNanos = context.nowNanos;
+        }
+        List<Member> members = new ArrayList<>();
+        for (Member candidate : batch.values()) {
+            if (kind == Kind.JOINED) {
+                Route to = Route.datagram(candidate.address());
+                memberList.applyAliveQuietly(candidate, 0, to);
+                sendIfNotLive(candidate, to);
+            }
+            Member member = context.table.member(candidate.name());
+            if (member != null && member.isLive()) members.add(member);
+        }
+        if (members.size() >= (kind == Kind.RETURNED ? MIN_RETURN_GROUP : 1)) announcer.announce(kind, members);
+    }
+
+    /** Sends the table to one joiner immediately. The others are told shortly after. */
+    private void admitNow(Member joiner, Route from) {
+        memberList.applyAliveQuietly(joiner, 0, from);
+        announcer.sendTable(joiner, from);
+        sendIfNotLive(joiner, from);
+        addToBatch(Kind.JOINED_SINGLY, joiner, context.nowNanos + context.settings.gossipIntervalNanos() / 8);
+    }
+
+    // Sends our record if it still lists the joiner as failed or left, so that the joiner can refute it.
+    private void sendIfNotLive(Member joiner, Route to) {
+        Member known = context.table.member(joiner.name());
+        if (known != null && !known.isLive()) context.send(to, new Message.MemberRecord(known));
+    }
+}

@@ -1,0 +1,181 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.MembershipEvent;
+
+/**
+ * Tracks this node's own health, from the results of its probes and from what others claim about it: Lifeguard's local
+ * health score, isolation and self-preservation. The result decides whether the node may suspect others
+ * ({@link #maySuspect}) and declare them failed ({@link #failureDelayNanos}).
+ */
+final class LocalHealth {
+    private static final int MAX_HEALTHY_SCORE = 2;
+    private static final int DEGRADED_INTERVALS = 10; // how long the node counts as degraded after a symptom
+    private static final int MIN_SELF_PRESERVATION_SUSPECTS = 8; // a small cluster may lose a third in one crash
+    private static final int ISOLATION_INTERVALS = 3;
+    private static final int ISOLATION_PROBES = 2;
+
+    private final MembershipContext context;
+    private final int maxScore;
+    private int score;
+    private long receivedNanos; // when the last packet from another node arrived; 0 for none
+    private int failedProbes; // since the last ack
+    private boolean isolated;
+    private long connectedSinceNanos;
+    private long degradedNanos = Long.MIN_VALUE / 2;
+    private int directAcks;
+    private boolean selfPreserving;
+    private long selfPreservingSinceNanos;
+
+    LocalHealth(MembershipContext context) {
+        this.context = context;
+        maxScore = context.settings.maxLocalHealth();
+    }
+
+    // ---- inputs ----
+
+    /** Records a packet from another node. Returns whether it ended an isolation. */
+    boolean onPacket(Address from) {
+        long silentNanos = context.nowNanos - receivedNanos;
+        receivedNanos = context.nowNanos;
+        if (!isolated) return false;
+        isolated = false;
+        connectedSinceNanos = context.nowNanos;
+        context.publish(new MembershipEvent.Rejoined(from, silentNanos));
+        return true;
+    }
+
+    void onProbeAcked(boolean routine, boolean direct) {
+        failedProbes = 0;
+        if (routine) decrement();
+        if (routine && direct) directAcks++;
+    }
+
+    /**
+     * Records a probe that got no ack on any path.
+     *
+     * @param missingNacks relays that did not even send a nack; 1 if no relay was asked
+     * @param refused whether the host refused the connection, which shows that our own network works
+     */
+    void onProbeFailed(boolean routine, int missingNacks, boolean refused) {
+        failedProbes++;
+        if (!routine || refused) return;
+        increment(missingNacks);
+        if (missingNacks > 0) markDegraded();
+    }
+
+    void onPause(long pauseNanos) {
+        long interval = context.settings.probeIntervalNanos();
+        increment(1 + (int) Math.min(8, pauseNanos / interval));
+        context.publish(new MembershipEvent.Paused(pauseNanos, score));
+        if (pauseNanos >= interval) markDegraded();
+        if (pauseNanos >= ISOLATION_INTERVALS * interval) connectedSinceNanos = context.nowNanos;
+    }
+
+    /** Records a symptom that this node probably caused itself. */
+    void markDegraded() {
+        degradedNanos = context.nowNanos;
+        directAcks = 0;
+    }
+
+    /** Publishes {@link MembershipEvent.Isolated} if no other node has sent anything for too long. */
+    void checkIsolation(boolean hasSeeds) {
+        long silentNanos = context.nowNanos - receivedNanos;
+        boolean hasPeers = context.table.size() > 1;
+        if (isolated || !hasSeeds && !hasPeers) return;
+        if (silentNanos < ISOLATION_INTERVALS * context.settings.probeIntervalNanos()) return;
+        if (hasPeers && failedProbes < ISOLATION_PROBES) return;
+        isolated = true;
+        context.publish(new MembershipEvent.Isolated(silentNanos, context.table.size() - 1, failedProbes));
+    }
+
+    // ---- Lifeguard's local health score: 0 is healthy ----
+
+    int score() {
+        return score;
+    }
+
+    void decrement() {
+        if (score > 0) score--;
+    }
+
+    /** Raises the score by {@code steps >= 0}. A negative score would shrink timeouts to nothing. */
+    void increment(int steps) {
+        if (steps < 0) throw new IllegalArgumentException("steps must not be negative: " + steps);
+        score = Math.min(maxScore, score + steps);
+    }
+
+    /** Scales a timeout or interval by the score. */
+    long scale(long nanos) {
+        return nanos * (score + 1);
+    }
+
+    /** Returns whether the score is low and the node has not been degraded recently. */
+    boolean isHealthy() {
+        return score <= MAX_HEALTHY_SCORE
+                && context.nowNanos - degradedNanos > DEGRADED_INTERVALS * context.settings.probeIntervalNanos();
+    }
+
+    /** Returns when the node was last marked as degraded; far in the past if never. */
+    long degradedNanos() {
+        return degradedNanos;
+    }
+
+    /** Returns the number of routine probes that were acked directly since the node was last degraded. */
+    int directAcks() {
+        return directAcks;
+    }
+
+    /** Returns how long this node has been continuously connected to others. */
+    long connectedNanos() {
+        return context.nowNanos - connectedSinceNanos;
+    }
+
+    // ---- suspecting others and declaring them failed ----
+
+    /**
+     * Returns whether a probe that failed since {@code sinceNanos} says anything about its target. It does not if this
+     * node has received nothing at all since then although other members are alive, because the problem is then most
+     * likely local. After a silence that grows with the cluster size, the node trusts its probes again.
+     */
+    boolean maySuspect(long sinceNanos) {
+        if (!context.view().needsAgreement()) return true;
+        int others = context.table.live() - 2;
+        long maxSilenceNanos = context.settings.probeIntervalNanos() * Math.min(60, 5L * others);
+        return others <= 0 || receivedNanos >= sinceNanos || context.nowNanos - receivedNanos >= maxSilenceNanos;
+    }
+
+    /**
+     * Returns 0 if a suspect may be declared failed now. During self-preservation, or while this node receives nothing,
+     * returns the delay until the next check.
+     */
+    long failureDelayNanos() {
+        if (selfPreserving) return context.settings.selfPreservationWindowNanos();
+        long interval = context.settings.probeIntervalNanos();
+        return maySuspect(context.nowNanos - 5 * interval / 2) ? 0 : context.jittered(interval);
+    }
+
+    /**
+     * Returns whether so many members became suspect at once that the cause is more likely this node or the network.
+     * No member is declared failed meanwhile.
+     */
+    boolean isSelfPreserving() {
+        return selfPreserving;
+    }
+
+    /** Starts self-preservation if the {@code recent} suspicions within its window exceed the threshold. */
+    void onSuspicionStarted(int recent) {
+        int live = context.table.live();
+        double fraction = recent / (double) Math.max(1, live);
+        if (selfPreserving || recent < MIN_SELF_PRESERVATION_SUSPECTS) return;
+        if (fraction <= context.settings.selfPreservationThreshold()) return;
+        selfPreserving = true;
+        selfPreservingSinceNanos = context.nowNanos;
+        context.publish(new MembershipEvent.SelfPreservationStarted(recent, live, fraction));
+    }
+
+    void endSelfPreservation(int deferredSuspects) {
+        selfPreserving = false;
+        context.publish(new MembershipEvent.SelfPreservationEnded(deferredSuspects, context.nowNanos - selfPreservingSinceNanos));
+    }
+}

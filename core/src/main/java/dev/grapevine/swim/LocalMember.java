@@ -1,0 +1,253 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.Update;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's own member record: name, generation and address. Refutes other nodes' claims about it and resolves name
+ * conflicts.
+ *
+ * <p>If two processes use one name, the one that has been in the cluster longer keeps it. The other is excluded,
+ * reports the conflict, and retries its join until the name is free.
+ */
+final class LocalMember {
+    private static final long WINNER_BONUS_MILLIS = 60_000; // added by the winner, so that both sides agree on which is older
+    static final long HAS_PEERS_BONUS_MILLIS =
+            1L << 38; // a node that has peers always counts as older than one that has none
+
+    private static final int MAX_KNOWN_PEERS = 16;
+    private static final int PARTITION_WINDOW_INTERVALS = 30;
+    private static final int CONFLICT_TIMEOUT_INTERVALS = 60; // until a silent holder of our name counts as gone
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final SeedList seeds;
+    private List<Address> interfaces = List.of(); // set if this node listens on the wildcard address
+    private boolean addressConfirmed; // whether a peer has confirmed one of them
+    private @Nullable Address observed; // the source address that a peer last reported for our packets
+    private @Nullable Member conflicting; // the member that holds our name; if set, this node is excluded
+    private long conflictingSeenNanos; // when that member was last heard of
+    private @Nullable Address reported; // the conflicting process that was last reported to the application
+
+    LocalMember(MembershipContext context, MemberList memberList, SeedList seeds) {
+        this.context = context;
+        this.memberList = memberList;
+        this.seeds = seeds;
+    }
+
+    /** Returns the member that holds our name and so excludes this node; null if there is none. */
+    @Nullable
+    Member conflicting() {
+        return conflicting;
+    }
+
+    /** Updates this node's own record and gossips the change. */
+    void announce(Member self) {
+        Member before = context.self.member;
+        memberList.replace(context.self, self);
+        context.disseminate(new Update.Alive(self, 0));
+        if (before.generation() != self.generation() || !before.address().equals(self.address()))
+            context.publish(new MembershipEvent.SelfChanged(self, before));
+    }
+
+    /**
+     * Sets the listen addresses. The node advertises the first one that a peer reports as the source of its packets. If
+     * the advertised address has disappeared, it switches to the one with the longest common prefix immediately.
+     */
+    void setListenAddresses(List<Address> interfaces) {
+        this.interfaces = interfaces;
+        Address advertised = context.self.member.address();
+        addressConfirmed = observed != null && interfaces.contains(observed);
+        if (addressConfirmed && observed != null && !observed.equals(advertised)) moveTo(observed);
+        else if (!addressConfirmed && !interfaces.isEmpty() && !interfaces.contains(advertised))
+            moveTo(Collections.min(
+                    interfaces,
+                    (a, b) -> a.high() == b.high()
+                            ? Long.compareUnsigned(a.low() ^ advertised.low(), b.low() ^ advertised.low())
+                            : Long.compareUnsigned(a.high() ^ advertised.high(), b.high() ^ advertised.high())));
+    }
+
+    /** Handles a peer's report of this node's source address. */
+    void onObservedAddress(Address address, Route peer) {
+        // A peer on the same host reaches every local address, even ones that other hosts cannot.
+        for (Address own : interfaces) if (own.withPort(0).equals(peer.address().withPort(0))) return;
+        observed = address;
+        if (addressConfirmed || !interfaces.contains(address)) return; // the packet went through a NAT
+        addressConfirmed = true;
+        if (!address.equals(context.self.member.address())) moveTo(address);
+    }
+
+    private void moveTo(Address address) {
+        Member next = context.self.member.supersede(context.self.member.incarnation());
+        announce(next.withAddress(address, next.incarnation()));
+    }
+
+    /** Increments this node's incarnation and gossips it. */
+    void incrementIncarnation() {
+        announce(context.self.member.supersede(context.self.member.incarnation()));
+    }
+
+    void announceLeave() {
+        Member self = context.self.member;
+        long incarnation = Math.min(Member.MAX_INCARNATION, self.incarnation() + 1);
+        memberList.replace(context.self, self.withStatus(Status.LEFT, incarnation));
+        context.disseminate(new Update.Left(self.name(), self.generation(), incarnation, self.name(), 0));
+        context.gossip();
+    }
+
+    /**
+     * Returns whether the admitted {@code member} is this node. If so, adopts the generation that the cluster assigned.
+     */
+    boolean checkAdmitted(Member member) {
+        Member self = context.self.member;
+        if (member.generation() < self.generation()
+                || !member.name().equals(self.name())
+                || !member.address().equals(self.address())) return false;
+        onAdmitted(member.generation());
+        return true;
+    }
+
+    private void onAdmitted(long generation) {
+        conflicting = null;
+        Member self = context.self.member;
+        if (generation > self.generation() && self.isPlausibleSuccessor(generation, 0))
+            announce(self.withGeneration(generation));
+    }
+
+    /** Handles an update about this node; {@code claim} is null if it carried no full record. */
+    void onClaim(long generation, long incarnation, Status status, @Nullable Member claim, Route from) {
+        Member self = context.self.member;
+        if (self.status() == Status.LEFT) return; // this node is leaving and need not refute
+        if (!self.isPlausibleSuccessor(generation, incarnation)) return;
+        Member other = claim == null || claim.address().equals(self.address()) ? null : claim; // possibly our own earlier address
+        if (generation < self.generation()) {
+            if (other != null) context.send(from, new Message.MemberRecord(self));
+        } else if (generation > self.generation()) {
+            // A suspicion without a full record proves no other process. After a leave, the name is free for this node.
+            if (claim == null && status != Status.LEFT) return;
+            supersede(generation); // other nodes have accepted the claim
+            if (other != null && other.isLive()) challenge(other, from);
+        } else if (claim == null || status != Status.ALIVE) {
+            if (incarnation < self.incarnation()) return;
+            // If both sides list each other as failed, the cause was a partition, not their health.
+            boolean partitioned =
+                    !context.flapDamper.isQuarantined() && (context.flapDamper.sawPartition() || sawOtherSideFail(from.address()));
+            if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
+            if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
+            announce(context.self.member.supersede(incarnation));
+            // Send the refutation straight to the sender, ahead of gossip.
+            context.send(from, new Update.Alive(context.self.member, 0));
+        } else if (incarnation > self.incarnation() || incarnation == self.incarnation() && !sameClaim(claim, self)) {
+            // Same generation but a different record: it is from an earlier run or a cloned host.
+            announce(self.supersede(incarnation));
+            if (other != null) challenge(other, from);
+        }
+    }
+
+    private static boolean sameClaim(Member claim, Member self) {
+        return claim.address().equals(self.address()) && claim.tags().equals(self.tags());
+    }
+
+    /** Moves to a generation above {@code generation}. */
+    void supersede(long generation) {
+        if (generation >= context.self.member.generation() && generation < Member.MAX_GENERATION)
+            announce(context.self.member.withGeneration(generation + 1));
+    }
+
+    /**
+     * Returns whether this node recently saw the other side of a partition fail, with confirmation from others. A node
+     * that is degraded itself gets no confirmations.
+     *
+     * <p>A short partition heals before the whole other side is declared failed here, and any member may deliver the
+     * claim. So besides the {@code sender}, any returned member counts that this node itself had failed to reach.
+     * Second-hand failures do not count, or degraded nodes would excuse each other.
+     */
+    private boolean sawOtherSideFail(Address sender) {
+        long since = context.epochMillis(context.nowNanos - PARTITION_WINDOW_INTERVALS * context.settings.probeIntervalNanos());
+        for (int i = 0; i < context.table.size(); i++) {
+            Member member = context.table.member(i);
+            ArrayDeque<Evidence> history = context.table.history(i);
+            if (history == null) continue;
+            for (Evidence evidence : history) {
+                if (evidence.status() != Status.FAILED) continue;
+                if (member.status() != Status.FAILED && evidence.atMillis() < since) continue;
+                boolean reportedBySelf = evidence.source().equals(context.selfName());
+                if (reportedBySelf && evidence.confirmers().isEmpty()) continue;
+                if (member.address().equals(sender)) return true;
+                if (member.isLive() && (reportedBySelf || evidence.confirmers().contains(context.selfName()))) return true;
+            }
+        }
+        return false;
+    }
+
+    // ---- name conflicts ----
+
+    /**
+     * Challenges a claim to our name from another address. It may be a stale record of ours; only a live process
+     * replies.
+     */
+    void challenge(Member claim, Route from) {
+        context.send(claim.address(), new Message.NameConflict(context.self.member, ageMillis()));
+        if (from.address().equals(claim.address())) report(claim, from);
+    }
+
+    /**
+     * Reclaims the name once its holder has been silent for long enough, even if no member is left to admit this node.
+     */
+    void expireConflict() {
+        if (conflicting != null && context.nowNanos - conflictingSeenNanos > CONFLICT_TIMEOUT_INTERVALS * context.settings.probeIntervalNanos())
+            onAdmitted(conflicting.generation() + 1);
+    }
+
+    private long ageMillis() {
+        return context.health.connectedNanos() / 1_000_000 + (context.table.live() > 1 ? HAS_PEERS_BONUS_MILLIS : 0);
+    }
+
+    /** Handles a conflict with {@code other}, which has our name and this age. */
+    void onNameConflict(Member other, long ageMillis, Route from) {
+        Member self = context.self.member;
+        if (conflicting != null) conflictingSeenNanos = context.nowNanos;
+        if (conflicting != null
+                || !other.name().equals(self.name())
+                || other.address().equals(self.address())) return;
+        long localAge = ageMillis();
+        // If neither node has peers, the one that received the join keeps the name.
+        boolean isJoiner = context.table.live() == 1 && !other.address().equals(reported);
+        if (isJoiner || ageMillis > localAge || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
+            yieldName(other, from);
+            return;
+        }
+        context.send(
+                other.address(),
+                new Message.NameConflict(context.self.member, Math.max(localAge, ageMillis + WINNER_BONUS_MILLIS)));
+        report(other, from);
+    }
+
+    private void report(Member loser, Route from) {
+        if (loser.address().equals(reported)) return;
+        reported = loser.address();
+        context.publish(new MembershipEvent.NameConflict(context.self.member, loser, false, from.address()));
+    }
+
+    private void yieldName(Member winner, Route from) {
+        Member self = context.self.member;
+        conflicting = winner;
+        conflictingSeenNanos = context.nowNanos;
+        context.publish(new MembershipEvent.NameConflict(winner, context.self.member, true, from.address()));
+        if (!from.address().equals(winner.address()))
+            context.send(winner.address(), new Message.NameConflict(context.self.member, ageMillis()));
+        List<Address> known = new ArrayList<>(List.of(winner.address()));
+        for (Member member : context.liveMembersExcept(self.name())) if (known.size() < MAX_KNOWN_PEERS) known.add(member.address());
+        memberList.dropAll("name conflict with " + winner.address());
+        seeds.addKnownPeers(known);
+    }
+}

@@ -1,0 +1,325 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.Update;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** This node's member list. Merges updates from any source and publishes the resulting changes. */
+final class MemberList {
+    private static final int MAX_FAILED = 10_000; // beyond this, the longest-failed member is reaped
+    private static final int MAX_TOMBSTONES = 1_000; // tombstones kept after a member was reaped
+    private static final int PHI_OBSERVERS = 3; // nodes that probe each member, with phi accrual
+    private static final long MAX_RECONNECT_NANOS = 30_000_000_000L;
+
+    /** This node itself. */
+    final LocalMember self;
+
+
+    private final MembershipContext context;
+    private final ProbeOrder order;
+    private final LinkedHashMap<String, Member> tombstones = new LinkedHashMap<>();
+    private long version;
+
+    MemberList(MembershipContext context, SeedList seeds) {
+        this.context = context;
+        self = new LocalMember(context, this, seeds);
+        order = new ProbeOrder(context.table, context.self.row);
+    }
+
+    long version() {
+        return version;
+    }
+
+    /**
+     * Returns the next member to probe in the order that all nodes share. With phi accrual it is always one of the same
+     * three, this node's successors on three rings, so that their response times can be learned. Nodes whose clocks
+     * agree use the same ring in each interval, so every member is probed once.
+     *
+     * @param catchingUp whether this node is looking for members to compare its table with
+     */
+    @Nullable
+    MemberState nextToProbe(boolean catchingUp) {
+        long period = context.epochMillis(context.nowNanos) * 1_000_000 / context.settings.probeIntervalNanos();
+        int row;
+        if (catchingUp || context.settings.phiThreshold() == 0) row = order.next(period);
+        else row = context.table.successor(context.self.row, period % PHI_OBSERVERS);
+        return row < 0 ? null : context.table.state(row);
+    }
+
+    /** Returns the next member to probe in plain round robin. */
+    @Nullable
+    MemberState nextOnRing() {
+        int row = order.nextOnRing();
+        return row < 0 ? null : context.table.state(row);
+    }
+
+    /** Applies an alive update. If it is new, gossips it and returns true. */
+    boolean applyAlive(Member claim, int hops, Route from) {
+        if (!applyAliveQuietly(claim, hops, from)) return false;
+        Member member = context.table.member(claim.name());
+        if (member != null) context.disseminate(new Update.Alive(member, hops).forwarded());
+        return true;
+    }
+
+    /** Applies an alive update without gossiping it, for updates that are disseminated another way. */
+    boolean applyAliveQuietly(Member claim, int hops, Route from) {
+        int row = context.table.row(claim.name());
+        if (row == context.self.row) {
+            self.onClaim(claim.generation(), claim.incarnation(), Status.ALIVE, claim, from);
+            return false;
+        }
+        if (row < 0) {
+            if (claim.status() == Status.LEFT || hasTombstone(claim, from)) return false; // not worth a row
+            Member joined = claim.withStatus(Status.ALIVE, claim.incarnation());
+            order.add(context.table.add(joined, context.provenance(from.address(), hops)));
+            version++;
+            // The evidence is not stored, because it can be reconstructed from the row.
+            Evidence evidence = evidence(joined, claim.name(), from.address(), hops, "joined the cluster");
+            context.publish(new MemberChanged(Kind.JOINED, joined, null, evidence));
+            context.changedNanos = context.nowNanos;
+            return true;
+        }
+        Member before = context.table.member(row);
+        if (!before.isOlderThan(claim.generation(), claim.incarnation(), Status.ALIVE)) {
+            if (claim.generation() < before.generation() && !from.isStream()) correctStaleIdentity(claim, before, from);
+            return false;
+        }
+        MemberState state = context.table.state(row);
+        if (before.generation() != claim.generation()) state.phiAccrual = null; // a different process
+        else if (before.status() != Status.ALIVE) {
+            state.refutedNanos = context.nowNanos;
+            if (state.phiAccrual != null) state.phiAccrual.onResponse(context.nowNanos);
+        }
+        replace(state, claim.withStatus(Status.ALIVE, claim.incarnation()));
+        state.provenance = context.provenance(from.address(), hops);
+        order.add(row);
+        Kind kind = kindOfChange(before, state.member);
+        if (kind != null) {
+            String reason = before.generation() == claim.generation() ? "announced by the member" : "new generation";
+            publishChange(kind, state, before, evidence(state.member, claim.name(), from.address(), hops, reason));
+        }
+        return true;
+    }
+
+    /**
+     * Returns whether the member left and was reaped. A node that was suspended or partitioned may still list it, and
+     * is sent the tombstone.
+     */
+    private boolean hasTombstone(Member claim, Route from) {
+        Member left = tombstones.get(claim.name());
+        if (left == null || left.isOlderThan(claim.generation(), claim.incarnation(), claim.status())) return false;
+        if (!from.isStream()) context.send(from, new Message.MemberRecord(left));
+        return true;
+    }
+
+    /** Returns the latest known record of a member, including tombstones; {@code claim} if there is none. */
+    Member latest(Member claim) {
+        Member known = context.table.member(claim.name());
+        return known == null ? tombstones.getOrDefault(claim.name(), claim) : known;
+    }
+
+    private static @Nullable Kind kindOfChange(Member before, Member after) {
+        if (!before.isLive()) return Kind.RETURNED;
+        if (before.generation() != after.generation()) return Kind.RESTARTED;
+        boolean same = before.address().equals(after.address())
+                && before.tags().equals(after.tags())
+                && before.minProtocol() == after.minProtocol()
+                && before.maxProtocol() == after.maxProtocol();
+        if (!same) return Kind.UPDATED;
+        return before.status() == Status.SUSPECT ? Kind.REFUTED : null;
+    }
+
+    // Tells a process that still uses an old generation of a name which member holds that name now.
+    private void correctStaleIdentity(Member claim, Member holder, Route from) {
+        if (from.address().equals(claim.address())
+                && holder.isLive()
+                && !holder.address().equals(claim.address())) context.send(from, new Message.MemberRecord(holder));
+    }
+
+    /** Adds a member that had failed before this node knew of it, without an event. */
+    void addFailed(Member claim, Route from) {
+        // At the limit, keep the known ones. Otherwise anti-entropy would evict and re-add them endlessly.
+        if (context.table.failed() >= MAX_FAILED || hasTombstone(claim, from)) return;
+        int row = context.table.add(claim, context.provenance(from.address(), 1));
+        version++;
+        context.changedNanos = context.nowNanos;
+        onFailed(context.table.state(row));
+    }
+
+    void onLeft(Update.Left left, Route from) {
+        MemberState state = context.table.state(left.name());
+        if (state == context.self) {
+            self.onClaim(left.generation(), left.incarnation(), Status.LEFT, null, from);
+            return;
+        }
+        if (state == null || !state.member.isOlderThan(left.generation(), left.incarnation(), Status.LEFT)) return;
+        // For a newer generation this node knows only that it left. The old address no longer matters.
+        Member departed = state.member.generation() == left.generation()
+                ? state.member
+                : state.member.withGeneration(left.generation());
+        String reason = left.by().equals(left.name()) ? "graceful leave" : "removed by " + left.by();
+        markLeft(state, departed, left.incarnation(), left.by(), left.hops(), from.address(), reason);
+        context.disseminate(left.forwarded());
+    }
+
+    private void markLeft(
+            MemberState state, Member departed, long incarnation, String by, int hops, @Nullable Address receivedFrom, String reason) {
+        Member before = state.member;
+        replace(state, departed.withStatus(Status.LEFT, incarnation));
+        state.provenance = context.provenance(state.provenance.from(), hops);
+        publishChange(Kind.LEFT, state, before, evidence(state.member, by, receivedFrom, hops, reason));
+        context.timers.set(new Timer.ReapDue(before.name()), context.nowNanos + context.settings.tombstoneTimeoutNanos());
+    }
+
+    /** Replaces a row and cancels the timers of its old state. */
+    void replace(MemberState state, Member member) {
+        if (state.suspicion != null && member.status() != Status.SUSPECT) {
+            state.suspicion = null;
+            context.timers.cancel(new Timer.SuspicionTimeout(member.name()));
+        }
+        if (state.member.status() == Status.FAILED && member.status() != Status.FAILED)
+            context.timers.cancel(new Timer.ReconnectDue(member.name()));
+        if (!state.member.isLive() && member.isLive()) context.timers.cancel(new Timer.ReapDue(member.name()));
+        // The first evidence can no longer be reconstructed from the row, so store it.
+        if (state != context.self
+                && state.history == null
+                && (!member.isLive() || member.status() != state.member.status()))
+            state.addEvidence(initialEvidence(state.member, state.provenance));
+        context.table.update(state, member);
+        state.provenance = context.provenance(state.provenance.from(), state.provenance.hops());
+        context.changedNanos = context.nowNanos;
+        version++;
+    }
+
+    /** Publishes a change and adds its evidence to the member's history. */
+    void publishChange(Kind kind, MemberState state, @Nullable Member before, Evidence evidence) {
+        state.addEvidence(evidence);
+        context.publish(new MemberChanged(kind, state.member, before, evidence));
+    }
+
+    private Evidence initialEvidence(Member member, Provenance provenance) {
+        if (member.status() == Status.FAILED) {
+            String reason = "already failed when first reported by " + provenance.from();
+            return evidence(provenance.atNanos(), member, "", provenance.from(), provenance.hops(), reason);
+        }
+        Member joined = member.withStatus(Status.ALIVE, member.incarnation());
+        String reason = provenance.from() == null ? "local node" : "joined the cluster";
+        return evidence(provenance.atNanos(), joined, member.name(), provenance.from(), provenance.hops(), reason);
+    }
+
+    /** Returns evidence from {@code source} for the member's current status. */
+    Evidence evidence(Member member, String source, @Nullable Address receivedFrom, int hops, String reason) {
+        return evidence(context.nowNanos, member, source, receivedFrom, hops, reason);
+    }
+
+    private Evidence evidence(
+            long atNanos, Member member, String source, @Nullable Address receivedFrom, int hops, String reason) {
+        return new Evidence(
+                context.epochMillis(atNanos),
+                member.status(),
+                member.incarnation(),
+                source,
+                List.of(),
+                List.of(),
+                context.health.score(),
+                receivedFrom,
+                hops,
+                reason);
+    }
+
+    List<Evidence> why(String name) {
+        int row = context.table.row(name);
+        if (row < 0) return List.of();
+        ArrayDeque<Evidence> history = context.table.history(row);
+        return history == null
+                ? List.of(initialEvidence(context.table.member(row), context.table.provenance(row)))
+                : new ArrayList<>(history);
+    }
+
+    // ---- failed members ----
+
+    /** Schedules reconnect probes and reaping for a member that has just failed. */
+    void onFailed(MemberState state) {
+        String name = state.member.name();
+        scheduleReconnect(state);
+        context.timers.set(new Timer.ReapDue(name), context.nowNanos + context.settings.reapFailedAfterNanos());
+        while (context.table.failed() > MAX_FAILED) {
+            MemberState oldest =
+                    Collections.min(context.table.states(Status.FAILED), Comparator.comparingLong(MemberState::sinceNanos));
+            drop(oldest, "more than " + MAX_FAILED + " members have failed");
+        }
+    }
+
+    /**
+     * Schedules the next reconnect probe of a failed member. The cluster as a whole probes it about twice a second at
+     * first, backing off to every 30 s. Each node multiplies that interval by the number of live members, so the load
+     * is independent of the cluster size.
+     */
+    void scheduleReconnect(MemberState state) {
+        long age = context.nowNanos - state.sinceNanos();
+        long clusterIntervalNanos = Math.max(context.settings.probeIntervalNanos() / 2, Math.min(MAX_RECONNECT_NANOS, age / 20));
+        context.timers.set(
+                new Timer.ReconnectDue(state.member.name()),
+                context.nowNanos + context.jittered(clusterIntervalNanos * Math.max(1, context.table.live())));
+    }
+
+    // ---- reaping ----
+
+    /** Reaps a member. One that left is dropped locally; one that failed is first marked as left cluster-wide. */
+    void reap(String name) {
+        MemberState state = context.table.state(name);
+        if (state == null || state.member.isLive()) return;
+        long seconds = (context.nowNanos - state.sinceNanos()) / 1_000_000_000;
+        if (state.member.status() == Status.LEFT) drop(state, "tombstone expired");
+        else remove(state, "failed " + seconds + " s ago");
+    }
+
+    /** Forces a failed member to leave: every node then lists it as left. */
+    void forceLeave(String name) {
+        MemberState state = context.table.state(name);
+        if (state != null && state.member.status() == Status.FAILED) remove(state, "removed by " + context.selfName());
+    }
+
+    private void remove(MemberState state, String reason) {
+        Member member = state.member;
+        long incarnation = Math.min(Member.MAX_INCARNATION, member.incarnation() + 1);
+        markLeft(state, member, incarnation, context.selfName(), 0, null, reason);
+        context.disseminate(new Update.Left(member.name(), member.generation(), incarnation, context.selfName(), 0));
+    }
+
+    /** Drops every member but this node. */
+    void dropAll(String reason) {
+        for (int i = context.table.size() - 1; i >= 0; i--) if (i != context.self.row) drop(context.table.state(i), reason);
+    }
+
+    void drop(String name, String reason) {
+        MemberState state = context.table.state(name);
+        if (state != null) drop(state, reason);
+    }
+
+    private void drop(MemberState state, String reason) {
+        Member before = state.member;
+        Member member = before.isLive() ? before.withStatus(Status.LEFT, before.incarnation()) : before; // only in this node's view
+        context.timers.cancel(new Timer.SuspicionTimeout(member.name()));
+        context.timers.cancel(new Timer.ReconnectDue(member.name()));
+        context.timers.cancel(new Timer.ReapDue(member.name()));
+        context.queue.remove(member.name());
+        order.remove(state.row);
+        context.table.remove(state);
+        if (before.status() == Status.LEFT) tombstones.putLast(before.name(), before);
+        if (tombstones.size() > MAX_TOMBSTONES) tombstones.pollFirstEntry();
+        version++;
+        context.publish(new MemberChanged(Kind.REAPED, member, before, evidence(member, context.selfName(), null, 0, reason)));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Per-member state beyond the row in the {@link MemberTable}: probe results, a running suspicion and past evidence.
+ * Allocated lazily, because each of N nodes has N rows and most members are rarely probed.
+ */
+final class MemberState {
+    private static final int MAX_HISTORY = 16; // evidence items kept for why()
+
+    /** As in the table; after removal, the last known state. */
+    Member member;
+    /** When and how this node learned the present state. */
+    Provenance provenance;
+    /** The row in the table, -1 after removal. */
+    int row;
+    /** Smoothed RTT in microseconds; 0 if not measured. */
+    int rttMicros;
+    /** When the member last acked a probe from this node; -1 for never. */
+    long ackedNanos = -1;
+    /** When the member last refuted a suspicion or returned, nanoseconds; far in the past if never. */
+    long refutedNanos = Long.MIN_VALUE / 2;
+    /** Consecutive probes that were acked only indirectly or over TCP. */
+    int fallbackAcks;
+    /** Null unless phi accrual is enabled. */
+    @Nullable
+    PhiAccrual phiAccrual;
+    /** The running suspicion of the member. */
+    @Nullable
+    Suspicion suspicion;
+    /** Past evidence, oldest first; null if the member only ever joined. */
+    @Nullable
+    ArrayDeque<Evidence> history;
+
+    MemberState(Member member, Provenance provenance, int row) {
+        this.member = member;
+        this.provenance = provenance;
+        this.row = row;
+    }
+
+    /** When this node learned the present state. */
+    long sinceNanos() {
+        return provenance.atNanos();
+    }
+
+    void addEvidence(Evidence evidence) {
+        ArrayDeque<Evidence> chain = history;
+        if (chain == null) history = chain = new ArrayDeque<>(4);
+        if (chain.size() == MAX_HISTORY) chain.removeFirst();
+        chain.addLast(evidence);
+    }
+}

@@ -1,0 +1,153 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Timers;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.swim.Membership.Effect;
+import dev.grapevine.swim.Message.Update;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * State shared by the components of membership: settings, randomness, timers, the table, and the time and effects of
+ * the current input.
+ */
+final class MembershipContext {
+    private static final int MAX_PACKETS = 12;
+    private static final int UPDATES_PER_PACKET = 25;
+    private static final int SHORT_QUEUE = 4; // queued updates
+
+    final MembershipSettings settings;
+    final RandomGenerator random;
+    final Timers<Timer> timers = new Timers<>();
+    final MemberTable table = new MemberTable();
+    final UpdateQueue queue = new UpdateQueue();
+    final LocalHealth health;
+    final FlapDamper flapDamper;
+    /** This node's own row. */
+    final MemberState self;
+
+    long nowNanos;
+    List<Effect> effects = new ArrayList<>();
+    /** When the table last changed in a way that must spread. */
+    long changedNanos;
+    /** Digest of other state, compared along with the table's. */
+    int extraDigest;
+
+    /** The wall clock at monotonic time 0. */
+    long startMillis;
+
+    private long gossipedNanos; // when the latest gossip round began
+    private long gossipedBeforeNanos; // and the one before
+    private Provenance provenance = new Provenance(0, null, 0);
+    private @Nullable ViewStrategy view; // set after construction, because it depends on this context
+
+    MembershipContext(MembershipSettings settings, Member self, RandomGenerator random) {
+        this.settings = settings;
+        this.random = random;
+        gossipedNanos = gossipedBeforeNanos = -settings.gossipIntervalNanos();
+        this.health = new LocalHealth(this);
+        this.flapDamper = new FlapDamper(this, health);
+        this.self = table.state(table.add(self, provenance));
+    }
+
+    /** Converts monotonic time to epoch milliseconds. */
+    long epochMillis(long atNanos) {
+        return startMillis + atNanos / 1_000_000;
+    }
+
+    void setView(ViewStrategy view) {
+        this.view = view;
+    }
+
+    ViewStrategy view() {
+        return Objects.requireNonNull(view);
+    }
+
+    void begin(long nowNanos, List<Effect> effects) {
+        this.nowNanos = nowNanos;
+        this.effects = effects;
+    }
+
+    /** Returns the provenance of an update that arrives now. Updates from one message share an instance. */
+    Provenance provenance(@Nullable Address from, int hops) {
+        Provenance last = provenance;
+        if (last.atNanos() == nowNanos && last.hops() == hops && Objects.equals(last.from(), from)) return last;
+        return provenance = new Provenance(nowNanos, from, hops);
+    }
+
+    String selfName() {
+        return self.member.name();
+    }
+
+    /** Returns the digest to send in probes. Never 0, which stands for none. */
+    int digest() {
+        int digest = view().needsAgreement() ? table.digest() ^ extraDigest : extraDigest;
+        return digest == 0 ? 1 : digest;
+    }
+
+    /** Returns this node's suspicion of that member as an update. */
+    Update suspicionOf(Member member) {
+        return new Update.Suspect(member.name(), member.generation(), member.incarnation(), selfName(), 0);
+    }
+
+    void send(Address to, Message message) {
+        effects.add(new Effect.Send(Route.datagram(to), message));
+    }
+
+    void send(Route to, Message message) {
+        effects.add(new Effect.Send(to, message));
+    }
+
+    void publish(MembershipEvent event) {
+        effects.add(new Effect.Publish(event));
+    }
+
+    void disseminate(Update update) {
+        view().disseminate(update);
+    }
+
+    /**
+     * Queues an update and starts a gossip round immediately, unless one began within the gossip interval. A short queue
+     * may start a second round in that time, so that a failure declaration need not wait behind the preceding suspicion.
+     */
+    void enqueue(Update update) {
+        queue.add(update);
+        changedNanos = nowNanos;
+        long lastNanos = queue.size() <= SHORT_QUEUE ? gossipedBeforeNanos : gossipedNanos;
+        long dueNanos = Math.max(nowNanos, lastNanos + settings.gossipIntervalNanos());
+        if (timers.deadlineNanos(new Timer.GossipDue()) > dueNanos) timers.set(new Timer.GossipDue(), dueNanos);
+    }
+
+    /** Returns the live members except the named one. */
+    List<Member> liveMembersExcept(String name) {
+        List<Member> live = new ArrayList<>();
+        for (int i = 0; i < table.size(); i++) {
+            Member member = table.member(i);
+            if (member.isLive() && !member.name().equals(name)) live.add(member);
+        }
+        return live;
+    }
+
+    /** Runs one gossip round: sends queued updates to random members. */
+    void gossip() {
+        if (queue.isEmpty()) return;
+        gossipedBeforeNanos = gossipedNanos;
+        gossipedNanos = nowNanos;
+        // A burst of updates (a mass join, a healed partition) may need several packets per round.
+        int packets = Math.min(MAX_PACKETS, 1 + queue.size() / UPDATES_PER_PACKET);
+        for (Member target : table.sample(settings.gossipFanout(), self, null, random))
+            effects.add(new Effect.Gossip(target.address(), packets));
+        timers.set(new Timer.GossipDue(), nowNanos + settings.gossipIntervalNanos());
+    }
+
+    /** Returns {@code nanos} with ±50 % jitter, so that nodes do not synchronize. */
+    long jittered(long nanos) {
+        return nanos / 2 + random.nextLong(Math.max(1, nanos));
+    }
+}

@@ -1,0 +1,205 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Observation;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.HyParView.Input;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps only a few neighbors in the member table, which scales to clusters of any size. {@link HyParView} chooses them
+ * and keeps replacements in its passive view. Neighbors are probed like members, but an unresponsive one is replaced
+ * without a suspicion, because nodes need not agree on its status.
+ */
+final class PartialView implements ViewStrategy {
+    private static final int SHUFFLE_INTERVALS = 10;
+    private static final int MAX_LOST = 16;
+    private static final int PASSIVE_PROBE_SEQUENCE = 0xFFFF; // above those of the prober
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final SeedList seeds;
+    private final Prober prober;
+    private final AntiEntropy antiEntropy;
+    private final HyParView overlay;
+    private final List<HyParView.Effect> output = new ArrayList<>();
+    private final Map<Address, Long> lost = new LinkedHashMap<>(); // unreachable former neighbors, and since when
+    private @Nullable Member sender; // of the present message
+    private @Nullable Address probedPassive; // a passive peer that has not acked yet
+
+    PartialView(MembershipContext context, MemberList memberList, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
+        this.context = context;
+        this.memberList = memberList;
+        this.seeds = seeds;
+        this.prober = prober;
+        this.antiEntropy = antiEntropy;
+        long period = context.settings.probeIntervalNanos();
+        HyParView.Settings settings = HyParView.Settings.of(SHUFFLE_INTERVALS * period, period);
+        overlay = new HyParView(context.self.member.address(), settings, context.random);
+    }
+
+    @Override
+    public List<Address> passiveView() {
+        return overlay.passive();
+    }
+
+    // ---- inputs ----
+
+    @Override
+    public void onMessage(Route from, Message message, boolean leaving) {
+        if (leaving) return;
+        switch (message) {
+            case Message.Ping ping -> {
+                prober.onPing(ping, from, false, antiEntropy);
+                // Only neighbors send a digest, so the sender has a one-sided link. Disconnect it.
+                if (ping.digest() != 0 && !from.isStream() && neighborAt(from.address()) == null)
+                    send(from.address(), new HyParView.Message.Disconnect());
+            }
+            case Message.Ack ack -> prober.onAck(ack, from, antiEntropy);
+            case Message.PingRequest request -> prober.onPingRequest(request, from);
+            case Message.Nack nack -> prober.onNack(nack, from);
+            case Message.MemberRecord(Member member) -> onMemberRecord(member, from);
+            case Message.Join(Member member, Address to) -> onOverlayMessage(member, new HyParView.Message.Join(), from);
+            case Message.Overlay(Member member, HyParView.Message overlayMessage) -> onOverlayMessage(member, overlayMessage, from);
+            default -> {} // only for full views
+        }
+        noteSender(from);
+    }
+
+    private void noteSender(Route from) {
+        if (from.isStream()) return;
+        seeds.onPacketFrom(from.address());
+        lost.remove(from.address());
+        if (from.address().equals(probedPassive)) probedPassive = null;
+        // A node without neighbours tries every sender.
+        if (context.table.live() == 1) handle(new Input.Candidates(List.of(from.address())));
+    }
+
+    private void onOverlayMessage(Member member, HyParView.Message overlayMessage, Route from) {
+        if (member.name().equals(context.selfName())) return; // this node itself, or a name conflict
+        onMemberRecord(member, from);
+        sender = member;
+        handle(new Input.Received(member.address(), overlayMessage));
+    }
+
+    /** Handles a neighbor's own record. It may have changed, or another process may now have its address. */
+    private void onMemberRecord(Member member, Route from) {
+        Member known = neighborAt(member.address());
+        if (known == null) return;
+        if (known.name().equals(member.name())) memberList.applyAliveQuietly(member, 0, from);
+        else handle(new Input.Unreachable(member.address()));
+    }
+
+    private void join(Address contact) {
+        handle(new Input.JoinBy(contact));
+    }
+
+    @Override
+    public void contactSeed(Address seed, boolean udpFailed) {
+        join(seed);
+    }
+
+    @Override
+    public @Nullable MemberState nextToProbe() {
+        return memberList.nextOnRing(); // neighbors have no member list in common, so there is no shared order
+    }
+
+    @Override
+    public boolean needsAgreement() {
+        return false;
+    }
+
+    /** Sends changes of this node's own record to its neighbors. No other update needs to spread. */
+    @Override
+    public void disseminate(Message.Update update) {
+        if (update instanceof Message.Update.Alive(Member member, int hops) && member.equals(context.self.member))
+            for (Member neighbor : context.liveMembersExcept(context.selfName()))
+                context.send(neighbor.address(), new Message.MemberRecord(member));
+    }
+
+    @Override
+    public void tick() {
+        handle(new Input.Tick());
+    }
+
+    /**
+     * Replaces a neighbor that failed a probe. It may be on the other side of a partition, so it is retried for days.
+     */
+    @Override
+    public void onProbeFailed(MemberState neighbor, List<Observation> observations) {
+        Address address = neighbor.member.address();
+        if (lost.size() >= MAX_LOST) lost.remove(lost.keySet().iterator().next());
+        lost.put(address, context.nowNanos);
+        handle(new Input.Unreachable(address));
+    }
+
+    /**
+     * Occasionally probes one passive peer and tries to reconnect to one lost neighbor. This also reaches nodes that
+     * have lost all their neighbors.
+     */
+    @Override
+    public void onProbeInterval() {
+        if (context.random.nextInt(SHUFFLE_INTERVALS) != 0) return;
+        lost.values().removeIf(since -> context.nowNanos - since > context.settings.reapFailedAfterNanos());
+        if (!lost.isEmpty()) join(List.copyOf(lost.keySet()).get(context.random.nextInt(lost.size())));
+        if (probedPassive != null) handle(new Input.Unreachable(probedPassive));
+        List<Address> passive = overlay.passive();
+        probedPassive = passive.isEmpty() ? null : passive.get(context.random.nextInt(passive.size()));
+        if (probedPassive != null) context.send(probedPassive, new Message.Ping(PASSIVE_PROBE_SEQUENCE, 0, 0));
+    }
+
+    @Override
+    public int beginLeave() {
+        for (Address neighbor : overlay.active()) send(neighbor, new HyParView.Message.Disconnect());
+        return 0;
+    }
+
+    // ---- effects ----
+
+    private void handle(Input input) {
+        overlay.handle(input, context.nowNanos, output);
+        List<HyParView.Effect> effects = List.copyOf(output);
+        output.clear();
+        for (HyParView.Effect effect : effects) {
+            switch (effect) {
+                case HyParView.Effect.Send(Address to, HyParView.Message message) -> send(to, message);
+                case HyParView.Effect.NeighborUp(Address peer) -> onNeighborUp(peer);
+                case HyParView.Effect.NeighborDown(Address peer) -> {
+                    Member removed = neighborAt(peer);
+                    if (removed != null) memberList.drop(removed.name(), "no longer a neighbor");
+                }
+                case HyParView.Effect.Isolated() -> seeds.retryAll();
+            }
+        }
+        context.timers.set(new Timer.OverlayDue(), overlay.nextDeadlineNanos());
+    }
+
+    private void send(Address to, HyParView.Message message) {
+        Member self = context.self.member;
+        context.send(
+                to,
+                message instanceof HyParView.Message.Join
+                        ? new Message.Join(self, to)
+                        : new Message.Overlay(self, message));
+    }
+
+    private void onNeighborUp(Address peer) {
+        Member member = sender;
+        if (member == null || !member.address().equals(peer)) return; // only a message of the peer brings a link up
+        Member before = context.table.member(member.name());
+        if (before != null) handle(new Input.Unreachable(before.address())); // the peer has moved
+        memberList.applyAliveQuietly(member.withStatus(Status.ALIVE, member.incarnation()), 0, Route.datagram(peer));
+        context.effects.add(new Membership.Effect.DigestMismatch(peer)); // each may have state that the other lacks
+    }
+
+    private @Nullable Member neighborAt(Address address) {
+        for (int i = 0; i < context.table.size(); i++)
+            if (i != context.self.row && context.table.member(i).address().equals(address)) return context.table.member(i);
+        return null;
+    }
+}

@@ -1,0 +1,186 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
+ *
+ * <p>A host name stands for all its addresses, which may change, so it is resolved repeatedly. A join goes to every
+ * address that has no known live member. So two clusters that formed separately behind one name merge, even if the name
+ * also resolves to this node.
+ */
+final class SeedList {
+    private static final class Seed {
+        /** Configured seeds are retried indefinitely; persisted peers only while this node is alone. */
+        final boolean configured;
+
+        final String host;
+        final int port;
+        final boolean needsResolving;
+        List<Address> addresses;
+        int attempts;
+        boolean responded; // only with a partial view
+
+        Seed(boolean configured, String host, int port, List<Address> addresses) {
+            this.configured = configured;
+            this.host = host;
+            this.port = port;
+            this.needsResolving = addresses.isEmpty();
+            this.addresses = addresses;
+        }
+
+        boolean isSameAs(Seed other) {
+            return host.equals(other.host) && port == other.port;
+        }
+    }
+
+    private static final int MAX_DOUBLINGS = 6;
+    private static final int MAX_DOUBLINGS_ALONE = 3;
+    private static final int FAST_ATTEMPTS = 4; // the first attempts use a quarter of the retry interval
+    private static final int MAX_CONTACTS = 8; // per name and attempt: all pods of a large service may start at once
+
+    private final MembershipContext context;
+    private final int defaultPort; // the one on which this node listens
+    private final List<Seed> seeds = new ArrayList<>();
+    private final Set<Address> ownAddresses = new HashSet<>(); // seed addresses that turned out to be this node
+    private boolean hasJoined;
+
+    SeedList(MembershipContext context) {
+        this.context = context;
+        defaultPort = context.self.member.address().port();
+    }
+
+
+    // ---- partial views only ----
+
+
+    /** Records a packet from this address. A node with a partial view stops retrying that seed. */
+    void onPacketFrom(Address address) {
+        for (Seed seed : seeds) if (seed.addresses.contains(address)) seed.responded = true;
+    }
+
+    /** Retries all seeds after this node has lost all its neighbors. */
+    void retryAll() {
+        for (int i = 0; i < seeds.size(); i++) {
+            seeds.get(i).responded = false;
+            context.timers.set(new Timer.SeedDue(i), context.nowNanos + context.jittered(context.settings.seedRetryNanos()));
+        }
+    }
+
+    // ---- all views ----
+
+    /** Returns whether this node has never reached another member while some seed may still be one. */
+    boolean isJoining() {
+        hasJoined |= context.table.size() > 1;
+        if (hasJoined) return false;
+        for (Seed seed : seeds)
+            if (seed.configured && (seed.addresses.isEmpty() || !ownAddresses.containsAll(missing(seed)))) return true;
+        return false;
+    }
+
+    /** Records that this node received its own join from one of its own addresses. */
+    void reachedSelf(Address from) {
+        for (Seed seed : seeds)
+            for (Address address : seed.addresses)
+                // A packet to any loopback address may come from 127.0.0.1.
+                if (address.equals(from) || address.isLoopback() && from.isLoopback() && address.port() == from.port())
+                    ownAddresses.add(address);
+    }
+
+    boolean isEmpty() {
+        return seeds.isEmpty();
+    }
+
+    /** Adds seeds, each {@code host:port}, a host or a literal address. Adds none of them if one is malformed. */
+    void join(List<String> names) {
+        List<Seed> parsed = new ArrayList<>();
+        for (String name : names) parsed.add(parse(name));
+        for (Seed seed : parsed) add(seed);
+    }
+
+    private Seed parse(String name) {
+        Address literal = Address.parse(name, defaultPort);
+        if (literal != null) return new Seed(true, literal.host(), literal.port(), List.of(literal));
+        int colon = name.lastIndexOf(':');
+        return colon < 0
+                ? new Seed(true, name, defaultPort, List.of())
+                : new Seed(true, name.substring(0, colon), port(name, colon), List.of());
+    }
+
+    private static int port(String name, int colon) {
+        try {
+            int port = Integer.parseInt(name.substring(colon + 1));
+            if (port > 0 && port <= 0xFFFF) return port;
+        } catch (NumberFormatException e) {
+            // reported below
+        }
+        throw new IllegalArgumentException("seed must be HOST:PORT: " + name);
+    }
+
+    /** Adds addresses from an earlier run. They are tried until this node is in a cluster. */
+    void addKnownPeers(List<Address> addresses) {
+        for (Address address : addresses) add(new Seed(false, address.host(), address.port(), List.of(address)));
+    }
+
+    private void add(Seed added) {
+        int index = 0;
+        while (index < seeds.size() && !seeds.get(index).isSameAs(added)) index++;
+        if (index == seeds.size()) seeds.add(added);
+        else if (added.configured && !seeds.get(index).configured) seeds.set(index, added);
+        else if (context.timers.isSet(new Timer.SeedDue(index))) return;
+        context.timers.set(new Timer.SeedDue(index), context.nowNanos);
+    }
+
+    void onRetryDue(int index) {
+        Seed seed = seeds.get(index);
+        if (seed.responded || !seed.configured && seed.attempts >= FAST_ATTEMPTS && context.table.live() > 1) return;
+        if (seed.needsResolving) context.effects.add(new Membership.Effect.Resolve(seed.host, seed.port));
+        contact(seed);
+        // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
+        // retries are fast, because a packet may be lost, and a busy seed replies through other members.
+        int doublings = Math.min(seed.attempts++ - FAST_ATTEMPTS, context.table.live() > 1 ? MAX_DOUBLINGS : MAX_DOUBLINGS_ALONE);
+        long backoff = doublings < 0 ? context.settings.seedRetryNanos() / 4 : context.settings.seedRetryNanos() << doublings;
+        context.timers.set(new Timer.SeedDue(index), context.nowNanos + context.jittered(backoff));
+    }
+
+    void onResolved(String host, int port, List<Address> addresses) {
+        if (addresses.isEmpty()) return; // keep the old addresses: DNS may be down
+        List<Address> sorted = new ArrayList<>(addresses); // DNS servers rotate their records
+        sorted.sort(null);
+        for (Seed seed : seeds) {
+            if (!seed.host.equals(host) || seed.port != port || seed.addresses.equals(sorted)) continue;
+            seed.addresses = sorted;
+            contact(seed);
+        }
+    }
+
+    private void contact(Seed seed) {
+        List<Address> missing = missing(seed);
+        for (int contacted = 0; contacted < MAX_CONTACTS && !missing.isEmpty(); contacted++) {
+            int index = missing.size() <= MAX_CONTACTS - contacted ? 0 : context.random.nextInt(missing.size());
+            Address address = missing.remove(index);
+            context.view().contactSeed(address, seed.attempts >= FAST_ATTEMPTS);
+        }
+    }
+
+    /** Returns the seed's addresses that have no known live member. */
+    private List<Address> missing(Seed seed) {
+        List<Address> missing = new ArrayList<>();
+        for (Address address : seed.addresses) if (!missing.contains(address) && !isLive(address)) missing.add(address);
+        return missing;
+    }
+
+    private boolean isLive(Address address) {
+        for (int i = 0; i < context.table.size(); i++) {
+            Member member = context.table.member(i);
+            if (member.isLive() && member.address().equals(address)) return true;
+        }
+        return false;
+    }
+}

@@ -1,0 +1,387 @@
+package dev.grapevine.swim;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.Observation;
+import dev.grapevine.membership.ProbeResult;
+import dev.grapevine.membership.Status;
+import dev.grapevine.swim.Message.FailureReport;
+import dev.grapevine.swim.Message.Update;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which members have failed. A suspicion starts with a failed probe, collects independent confirmations, and
+ * ends in a refutation or a failure declaration.
+ *
+ * <p>Self-preservation defers failure declarations while so many members become suspect at once that the cause is more
+ * likely this node or the network.
+ */
+final class SuspicionTracker {
+    /** The start of a suspicion; {@code reliable} if the reporter was healthy then. */
+    private record SuspicionStart(long atNanos, MemberState suspect, String reporter, boolean reliable) {}
+
+    private static final int FLAKY_WINDOW_INTERVALS = 30;
+    private static final int FLAKY_REPORTERS = 4; // each in a separate suspicion
+    private static final int FLAKY_MIN_MEMBERS = 8; // in smaller clusters reporters are not independent
+    private static final int MAX_RECENT = 1 << 16;
+    private static final int BUSY_GRACE_INTERVALS = 5; // minimum time for an overloaded process to refute
+
+    /** Probes the suspects. */
+    final Prober prober;
+
+    private final MembershipContext context;
+    private final MemberList memberList;
+    private final ArrayDeque<SuspicionStart> recent = new ArrayDeque<>(); // recent ones, oldest first
+    private long reconnectedNanos = Long.MIN_VALUE / 2;
+
+    SuspicionTracker(MembershipContext context, MemberList memberList) {
+        this.context = context;
+        this.memberList = memberList;
+        prober = new Prober(context, this);
+    }
+
+    // ---- starting and confirming suspicions ----
+
+    /** Suspects a member that failed this node's own probe. */
+    void onProbeFailed(MemberState state, List<Observation> observations) {
+        Member member = state.member;
+        if (!member.isLive()) return;
+        List<String> others =
+                context.health.isHealthy() && !Suspicion.hasResult(observations, ProbeResult.BUSY) ? flakyReporters(state) : List.of();
+        Suspicion running = state.suspicion;
+        boolean isNew = running == null;
+        if (running == null) running = begin(state, member.incarnation(), context.selfName(), observations, null, 0);
+        else running.addObservations(observations);
+        boolean isFirstReporter = running.reporter().equals(context.selfName());
+        if (!others.isEmpty()) {
+            for (String other : others) running.confirm(other, FailureReport.MAX_CONFIRMERS);
+            declareFailed(state, running, "flaky: recently suspected by " + others.size() + " other members");
+            return;
+        }
+        // The kernel accepts connections even for an overloaded or stopped process, so this one is gone. Forging the
+        // RST would require the TCP sequence number.
+        if (!isFirstReporter && Suspicion.hasResult(observations, ProbeResult.REFUSED) && context.health.failureDelayNanos() == 0) {
+            declareFailed(state, running, "connection refused: the process is gone");
+            return;
+        }
+        if (running.confirm(context.selfName(), context.settings.confirmations())) context.disseminate(context.suspicionOf(member));
+        scheduleTimeout(state, running);
+        if (!isNew) return;
+        context.send(member.address(), context.suspicionOf(member)); // so that it can refute as soon as it runs
+        // Ask others to probe now, so that confirmations or a refutation take round trips instead of probe intervals.
+        for (Member confirmer : context.table.sample(context.settings.confirmations() + 1, context.self, state, context.random))
+            context.send(
+                    confirmer.address(),
+                    new Message.ConfirmRequest(member.name(), member.generation(), member.incarnation()));
+    }
+
+    void onSuspect(Update.Suspect claim, Route from) {
+        MemberState state = context.table.state(claim.name());
+        if (state == context.self) {
+            onSelfSuspected(claim.generation(), claim.incarnation(), from);
+            return;
+        }
+        if (state == null || !state.member.isLive() || state.member.generation() != claim.generation()) return;
+        suspect(state, claim.incarnation(), claim.reporter(), claim.hops(), from);
+    }
+
+    /** Handles a suspicion of this node itself. */
+    void onSelfSuspected(long generation, long incarnation, Route from) {
+        memberList.self.onClaim(generation, incarnation, Status.SUSPECT, null, from);
+    }
+
+    private void suspect(MemberState state, long incarnation, String reporter, int hops, Route from) {
+        // Ignore reporters that are or recently were suspects themselves. Healthy members probe on their own.
+        if (!isReliable(reporter)) return;
+        Member member = state.member;
+        Suspicion running = state.suspicion;
+        if (running != null && member.incarnation() == incarnation) {
+            if (!running.confirm(reporter, context.settings.confirmations())) return;
+            scheduleTimeout(state, running);
+            context.disseminate(new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops).forwarded());
+        } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
+            begin(state, incarnation, reporter, List.of(), from.address(), hops);
+    }
+
+    /** Returns whether that member's suspicions count: it must be alive and must not have refuted recently. */
+    private boolean isReliable(String name) {
+        int row = context.table.row(name);
+        if (row < 0) return true; // an unknown reporter counts
+        return row != context.self.row
+                && context.table.member(row).status() == Status.ALIVE
+                && context.nowNanos - context.table.state(row).refutedNanos > 10 * context.settings.probeIntervalNanos();
+    }
+
+    private void recordStart(MemberState suspect, String reporter) {
+        long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
+        while (!recent.isEmpty()
+                && (recent.getFirst().atNanos() < from || recent.size() >= MAX_RECENT))
+            recent.removeFirst();
+        boolean reliable = reporter.equals(context.selfName()) ? context.health.isHealthy() : isReliable(reporter);
+        recent.addLast(new SuspicionStart(context.nowNanos, suspect, reporter, reliable));
+    }
+
+    /**
+     * Returns the other members that recently started separate suspicions of this member, if there are enough to call
+     * it flaky even though it sometimes acks. Returns none if many other members were suspected too, because the cause
+     * may then lie elsewhere.
+     */
+    private List<String> flakyReporters(MemberState state) {
+        int live = context.table.live();
+        if (context.health.isSelfPreserving() || live < FLAKY_MIN_MEMBERS || recent.size() < FLAKY_REPORTERS - 1)
+            return List.of();
+        long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
+        List<String> reporters = new ArrayList<>();
+        Set<MemberState> suspects = new HashSet<>(); // only counted
+        for (SuspicionStart start : recent) {
+            if (start.atNanos() < from || !start.reliable()) continue;
+            suspects.add(start.suspect());
+            if (start.suspect() == state && !start.reporter().equals(context.selfName()) && !reporters.contains(start.reporter()))
+                reporters.add(start.reporter());
+        }
+        boolean isOutlier = suspects.size() <= Math.max(2, live / 10);
+        return isOutlier && reporters.size() >= FLAKY_REPORTERS - 1 ? reporters : List.of();
+    }
+
+    private Suspicion begin(
+            MemberState state,
+            long incarnation,
+            String reporter,
+            List<Observation> observations,
+            @Nullable Address receivedFrom,
+            int hops) {
+        Member before = state.member;
+        recordStart(state, reporter);
+        memberList.replace(state, before.withStatus(Status.SUSPECT, incarnation));
+        Suspicion suspicion = new Suspicion(reporter, context.nowNanos, observations);
+        state.suspicion = suspicion;
+        state.provenance = context.provenance(state.provenance.from(), hops);
+        if (context.health.isSelfPreserving()) suspicion.deferred = true;
+        scheduleTimeout(state, suspicion);
+        memberList.publishChange(Kind.SUSPECTED, state, before, evidence(state, suspicion, receivedFrom, hops, cause(state, reporter)));
+        context.disseminate(new Update.Suspect(before.name(), before.generation(), incarnation, reporter, hops).forwarded());
+        if (!context.health.isSelfPreserving()) context.health.onSuspicionStarted(countRecent());
+        return suspicion;
+    }
+
+    private String cause(MemberState state, String reporter) {
+        PhiAccrual silence = reporter.equals(context.selfName()) ? state.phiAccrual : null;
+        return silence != null && silence.phi(context.nowNanos) >= context.settings.phiThreshold()
+                ? silence.describe(context.nowNanos)
+                : reporter + " could not reach it";
+    }
+
+    // ---- suspicion timeouts ----
+
+    private void scheduleTimeout(MemberState state, Suspicion suspicion) {
+        scheduleCheck(state, Math.max(0, deadline(suspicion) - context.nowNanos));
+    }
+
+    private void scheduleCheck(MemberState state, long nanos) {
+        context.timers.set(new Timer.SuspicionTimeout(state.member.name()), context.nowNanos + nanos);
+    }
+
+    /**
+     * Returns when a suspicion times out. A node that found no process at the member's address decides early, and the
+     * others follow it. An overloaded process gets more time, because its refutation may be in flight. So does a member
+     * that this node has not probed itself.
+     */
+    private long deadline(Suspicion suspicion) {
+        int members = context.table.live();
+        int expected = Math.max(0, Math.min(context.settings.confirmations(), members - 2));
+        // With no possible confirmers, the suspect would otherwise always get the minimum timeout.
+        long min = context.settings.minSuspicionNanos(members) * (expected == 0 ? 2 : 1);
+        long deadline = suspicion.deadlineNanos(expected, min, min * context.settings.suspicionMaxMultiplier());
+        return suspicion.unreachable
+                ? deadline
+                : Math.max(deadline, suspicion.startedNanos + BUSY_GRACE_INTERVALS * context.settings.probeIntervalNanos());
+    }
+
+    void expire(String name) {
+        MemberState state = context.table.state(name);
+        Suspicion suspicion = state == null ? null : state.suspicion;
+        if (state == null || suspicion == null) return;
+        checkSelfPreservation(); // here too, because a degraded node probes rarely
+        long delay = context.health.failureDelayNanos();
+        // A single reporter may be the faulty one, and the suspect may not know of the suspicion: probe it first.
+        if (delay > 0 || suspicion.confirmers().isEmpty() || !suspicion.unreachable) suspicion.deferred = true;
+        if (delay > 0) scheduleCheck(state, delay);
+        else if (suspicion.deferred) prober.probe(state, Prober.Purpose.FINAL_CHECK);
+        else declareFailed(state, suspicion, "suspicion timed out");
+    }
+
+    /** Checks a deferred suspicion again after about one probe interval. */
+    void postpone(MemberState state) {
+        scheduleCheck(state, context.jittered(context.settings.probeIntervalNanos()));
+    }
+
+    /** Handles the failed final probe of a deferred suspicion. */
+    void onFinalProbeFailed(MemberState state, List<Observation> observations) {
+        Suspicion suspicion = state.suspicion;
+        if (suspicion == null) return;
+        suspicion.addObservations(observations);
+        long delay = context.health.failureDelayNanos();
+        if (delay > 0) scheduleCheck(state, delay);
+        else declareFailed(state, suspicion, "suspicion timed out and a final probe failed");
+    }
+
+    /**
+     * Extends every suspicion by a local pause and requires a final probe, because timeouts during the pause prove
+     * nothing.
+     */
+    void onPause(long pauseNanos) {
+        for (MemberState state : context.table.states(Status.SUSPECT)) {
+            if (state.suspicion == null) continue;
+            state.suspicion.deferred = true;
+            Timer end = new Timer.SuspicionTimeout(state.member.name());
+            long due = context.timers.deadlineNanos(end);
+            if (due != Long.MAX_VALUE) context.timers.set(end, due + pauseNanos);
+        }
+    }
+
+    // ---- failure declarations ----
+
+    private void declareFailed(MemberState state, Suspicion suspicion, String reason) {
+        Member before = state.member;
+        List<String> confirmers = new ArrayList<>();
+        if (!suspicion.reporter().equals(context.selfName())) confirmers.add(suspicion.reporter());
+        for (String confirmer : suspicion.confirmers())
+            if (!confirmer.equals(context.selfName()) && confirmers.size() < FailureReport.MAX_CONFIRMERS)
+                confirmers.add(confirmer);
+        List<FailureReport.Probe> probes = new ArrayList<>();
+        for (Observation observation : suspicion.observations)
+            probes.add(new FailureReport.Probe(observation.type(), observation.result(), observation.durationNanos() / 1_000_000));
+        long silentMillis =
+                state.ackedNanos < 0 ? 0 : Math.max(1, (context.nowNanos - state.ackedNanos) / 1_000_000);
+        FailureReport report =
+                new FailureReport(context.selfName(), confirmers, probes, context.health.score(), silentMillis);
+        fail(state, before.incarnation(), evidence(state, suspicion, null, 0, reason));
+        context.disseminate(new Update.Failed(before.name(), before.generation(), before.incarnation(), report, 0));
+    }
+
+    void onFailed(Update.Failed claim, Route from) {
+        MemberState state = context.table.state(claim.name());
+        if (state == context.self) {
+            memberList.self.onClaim(claim.generation(), claim.incarnation(), Status.FAILED, null, from);
+            return;
+        }
+        if (state == null || state.member.generation() != claim.generation()) return;
+        if (!state.member.isOlderThan(claim.generation(), claim.incarnation(), Status.FAILED)) return;
+        if (!state.member.isLive()) {
+            if (state.member.status() == Status.FAILED) {
+                memberList.replace(state, state.member.withStatus(Status.FAILED, claim.incarnation()));
+                context.disseminate(claim.forwarded());
+                memberList.scheduleReconnect(state);
+            }
+            return;
+        }
+        if (context.health.isSelfPreserving()) {
+            if (state.suspicion == null)
+                begin(state, claim.incarnation(), claim.report().reporter(), List.of(), from.address(), claim.hops());
+            return;
+        }
+        if (!isCredible(state, claim.report())) {
+            suspect(state, claim.incarnation(), claim.report().reporter(), claim.hops(), from);
+            return;
+        }
+        fail(state, claim.incarnation(), reportedEvidence(state.member, claim, from));
+        context.disseminate(claim.forwarded());
+    }
+
+    /**
+     * Returns whether to accept a failure report immediately: if this node's own probe failed too, or if both the
+     * reporter and a confirmer are reliable. Other reports count only as suspicions, because a firewall near the
+     * reporter may refuse its connections.
+     */
+    private boolean isCredible(MemberState state, FailureReport report) {
+        Suspicion running = state.suspicion;
+        if (running != null && running.hasReporter(context.selfName())) return true;
+        if (!isReliable(report.reporter())) return false;
+        if (context.table.live() <= 3) return true; // too few members for a confirmation
+        for (String confirmer : report.confirmers())
+            if (confirmer.equals(context.selfName()) || isReliable(confirmer)) return true;
+        return false;
+    }
+
+    private void fail(MemberState state, long incarnation, Evidence evidence) {
+        Member before = state.member;
+        memberList.replace(state, before.withStatus(Status.FAILED, incarnation));
+        state.provenance = context.provenance(state.provenance.from(), evidence.hops());
+        memberList.publishChange(Kind.FAILED, state, before, evidence.withStatus(Status.FAILED, incarnation));
+        memberList.onFailed(state);
+    }
+
+    private Evidence reportedEvidence(Member member, Update.Failed claim, Route from) {
+        FailureReport report = claim.report();
+        List<Observation> observations = new ArrayList<>();
+        for (FailureReport.Probe probe : report.probes())
+            observations.add(new Observation(
+                    report.reporter(), probe.type(), "", probe.result(), -1, probe.durationMillis() * 1_000_000));
+        String silence = report.silentMillis() == 0
+                ? " without ever having received an ack"
+                : " after " + report.silentMillis() + " ms of silence";
+        String reason = report.reporter() + " declared it failed" + silence;
+        return memberList.evidence(member, report.reporter(), from.address(), claim.hops(), reason)
+                .withProbes(report.confirmers(), observations, report.localHealth());
+    }
+
+    /** Returns the evidence from this node's own probes of a member. */
+    Evidence evidence(MemberState state, List<Observation> observations, String reason) {
+        return memberList.evidence(state.member, context.selfName(), null, 0, reason)
+                .withProbes(List.of(), observations, context.health.score());
+    }
+
+    private Evidence evidence(MemberState state, Suspicion suspicion, @Nullable Address receivedFrom, int hops, String reason) {
+        return memberList.evidence(state.member, suspicion.reporter(), receivedFrom, hops, reason)
+                .withProbes(suspicion.confirmers(), suspicion.observations, context.health.score());
+    }
+
+    // ---- failed members ----
+
+    /** Probes a failed member in case it is back, with backoff until it is reaped. */
+    void reconnect(String name) {
+        MemberState state = context.table.state(name);
+        if (state == null || state.member.status() != Status.FAILED) return;
+        // At most one such probe per half interval, however many members have failed.
+        long earliestNanos = reconnectedNanos + context.settings.probeIntervalNanos() / 2;
+        if (context.nowNanos < earliestNanos) {
+            context.timers.set(new Timer.ReconnectDue(name), earliestNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
+            return;
+        }
+        reconnectedNanos = context.nowNanos;
+        prober.probe(state, Prober.Purpose.RECONNECT);
+        memberList.scheduleReconnect(state);
+    }
+
+    // ---- self-preservation ----
+
+    /** Returns the number of suspicions that began within the self-preservation window. */
+    private int countRecent() {
+        int begun = 0;
+        for (Iterator<SuspicionStart> latest = recent.descendingIterator(); latest.hasNext(); begun++)
+            if (latest.next().atNanos() <= context.nowNanos - context.settings.selfPreservationWindowNanos()) break;
+        return begun;
+    }
+
+    /** Ends self-preservation after a window without a new suspicion. Each deferred suspect then gets a final probe. */
+    void checkSelfPreservation() {
+        if (!context.health.isSelfPreserving() || countRecent() > 0) return;
+        int deferred = 0;
+        for (MemberState state : context.table.states(Status.SUSPECT)) {
+            if (state.suspicion == null || !state.suspicion.deferred) continue;
+            deferred++;
+            scheduleCheck(
+                    state,
+                    context.random.nextLong(context.settings.probeIntervalNanos())); // spreads the probes over one interval
+        }
+        context.health.endSelfPreservation(deferred);
+    }
+}

@@ -1,0 +1,323 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Urgency;
+import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.Timer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Maintains one broadcast tree per publisher: forwards messages along it, and grafts and prunes links. */
+final class BroadcastTree {
+    private static final long MAX_LAG_NANOS = 3_000_000_000L;
+    private static final int MAX_PLANNED = 1_000; // members; precomputing a larger tree takes too long
+    private static final int BACKFILL = 16; // best-effort messages to request before one that was missing
+    private static final int STALL_THRESHOLD = 16; // missing messages at the end of a burst: more than one lost packet holds
+    private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops is grafted
+
+    private final TopicContext context;
+    private final LargeMessages largeMessages;
+    private final MessageStore store;
+    private final GapRepair gapRepair;
+    private final Sender sender;
+    private MemberSnapshot snapshot = MemberSnapshot.EMPTY;
+    private List<Member> live = List.of(); // in that snapshot
+    private List<String> names = List.of(); // of these
+    private int[][] links = {}; // between these
+
+    BroadcastTree(TopicContext context, LargeMessages largeMessages, MessageStore store, GapRepair gapRepair, Sender sender) {
+        this.context = context;
+        this.largeMessages = largeMessages;
+        this.store = store;
+        this.gapRepair = gapRepair;
+        this.sender = sender;
+    }
+
+    // ---- payloads
+
+    /** Handles a received message. Returns its log, or null if the message was not new. */
+    @Nullable
+    PublisherLog onPayload(Address from, TopicMessage.Payload payload) {
+        context.payloadsReceived++;
+        long key = payload.key();
+        long sequence = payload.sequence();
+        long publishedNanos = context.publishedNanos(payload.ageMillis());
+        PublisherLog log = context.logs.get(key);
+        PublisherId publisher = log == null ? payload.publisher() : log.publisher;
+        if (publisher == null) { // the log was evicted; the response carries the publisher id
+            context.send(from, new TopicMessage.Want(key, sequence, sequence, false));
+            return null;
+        }
+        // All copies expire together, or old messages would circulate indefinitely.
+        boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
+        // Only the sender's own age proves a loss. A response that may have been queued locally is requested again.
+        boolean isGone = payload.ageMillis() * 1_000_000L >= publisher.windowNanos();
+        if (isGone && payload.requested() && publisher.guarantee().isReliable()) { // like all before it
+            gapRepair.onGone(from, new TopicMessage.Gone(publisher, sequence, payload.ageMillis(), 0));
+            return null;
+        }
+        if (log == null) {
+            if (expired || context.isLocal(publisher)) return null; // forged
+            if (payload.requested() && publishedNanos <= context.evictedBeforeNanos) return null; // perhaps delivered before
+            log = open(publisher, sequence, publishedNanos, from);
+        }
+        boolean requested = payload.requested();
+        if (!requested) {
+            plan(log);
+            log.onPublished(sequence, publishedNanos);
+        }
+        if (log.hasSeen(sequence) || log.local) {
+            if (!requested && !from.equals(log.parent)) prune(log, from);
+            sender.scheduleAck(log, from);
+            return null;
+        }
+        if (expired || log.isReliable() && log.low > 0 && sequence > log.low + PublisherLog.MAX_AHEAD) return null;
+        if (requested) gapRepair.onResponse(log, sequence, from);
+        if (requested && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
+            store.skip(log, sequence); // messages from before this node joined are not a loss
+            return null;
+        }
+        GapRepair.Missing missing = gapRepair.onReceived(key, sequence);
+        int hops = Math.min(payload.hops(), TopicMessage.MAX_HOPS - 1) + 1;
+        if (!requested) {
+            log.pushedNanos = context.nowNanos;
+            // Small messages are late because of queueing, and waiting longer for them would only add latency.
+            boolean byStream = payload.bytes().length > context.node().maxDatagramBytes();
+            long waited = byStream && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
+            log.lagNanos = Math.max(waited, log.lagNanos * 7 / 8);
+        }
+        if (!requested && !isStraggler(log, from) || missing != null && missing.graft) {
+            setParent(log, from);
+            log.hops = hops;
+            log.misses = 0;
+        }
+        long before = log.highest;
+        log.markSeen(sequence);
+        PublisherLog.Retained message =
+                new PublisherLog.Retained(payload.bytes(), payload.content(), hops, from, !requested, publishedNanos, context.nowNanos);
+        if (missing != null) for (Address announcer : missing.announcers) message.addHolder(announcer);
+        store.retain(log, sequence, message);
+        store.deliver(log, sequence);
+        forward(log, sequence, from);
+        sender.scheduleAck(log, from);
+        if (!requested) {
+            // Requested messages may lie between. For best effort, nothing else finds the missing ones.
+            long known = log.isReliable() ? before : log.pushedTo;
+            if (sequence > known + 1 && (before > 0 || !log.isReliable()))
+                gapRepair.onGap(log, known + 1, sequence - 1, from);
+            log.pushedTo = Math.max(log.pushedTo, sequence);
+        } else if (!log.isReliable() && log.retained.firstKey() == sequence) {
+            gapRepair.onGap(log, sequence - BACKFILL, sequence - 1, from);
+        }
+        Address parent = log.parent;
+        if (log.isReliable() && parent != null && !parent.equals(from)) sender.ackNow(log, parent, sequence);
+        return log;
+    }
+
+    /** Creates the log for a publisher's first message. */
+    private PublisherLog open(PublisherId publisher, long sequence, long publishedNanos, Address from) {
+        PublisherLog log = store.open(publisher, publishedNanos);
+        // The first best-effort message to arrive need not be the oldest. Slightly older ones may still come.
+        if (!log.isReliable()) {
+            store.skip(log, Math.max(0, sequence - PublisherLog.REORDER_WINDOW));
+            // Unless this node has just joined, it may have missed earlier messages. Requesting the previous one shows
+            // whether it has.
+            boolean isNew = context.nowNanos < context.joinedNanos + context.settings.settleNanos();
+            log.pushedTo = isNew ? sequence : sequence - 2;
+        } else if (sequence > 1) gapRepair.requestBefore(log, sequence, from);
+        return log;
+    }
+
+    /**
+     * Precomputes the tree before a publisher's first message. All members with the same view compute the same tree;
+     * where views differ, announcements and grafts correct it.
+     */
+    void plan(PublisherLog log) {
+        if (log.hasLinks() || !isPlanned()) return;
+        MemberSnapshot current = context.node().freshSnapshot();
+        if (current != snapshot) {
+            snapshot = current;
+            live = current.members().stream().filter(Member::isLive).toList();
+            names = live.stream().map(Member::name).toList();
+            links = RingNeighbors.all(names);
+        }
+        int origin = names.indexOf(log.publisher.origin());
+        int self = names.indexOf(context.self);
+        if (origin < 0 || self < 0) return;
+        for (Address peer : context.neighbors) log.link(peer).fresh = false;
+        for (int child : RingNeighbors.children(links, origin, self)) {
+            Address peer = live.get(child).address();
+            if (context.neighbors.contains(peer)) log.link(peer).child = true;
+        }
+    }
+
+    private boolean isPlanned() {
+        return context.topology.isStable() && context.liveMembers <= MAX_PLANNED;
+    }
+
+    void forward(PublisherLog log, long sequence, @Nullable Address except) {
+        PublisherLog.Retained message = log.retained.get(sequence);
+        if (message == null) return;
+        List<Address> others = new ArrayList<>();
+        for (PublisherLog.Link link : log.links(context.neighbors)) {
+            Address peer = link.peer;
+            if (peer.equals(except) || link.firstUnknown(sequence) > sequence || message.isHeldBy(peer)) continue;
+            if (peer.equals(log.parent)) {
+                // The parent did not deliver this best-effort message, so it lacks it and would push it later. For
+                // reliable messages an ack tells it.
+                if (except != null && !log.isReliable()) announceNow(peer, log, sequence, message);
+                continue;
+            }
+            if (link.child) {
+                if (sender.mayPush(peer, message.bytes.length)) sender.push(log, sequence, message, peer, false);
+                else sender.announce(peer, log, sequence, message.hops);
+            } else if (link.fresh) { // immediately, because that neighbor may have no parent yet
+                link.fresh = false;
+                announceNow(peer, log, sequence, message);
+            } else {
+                others.add(peer);
+            }
+        }
+        for (Address peer : others) sender.announce(peer, log, sequence, message.hops);
+    }
+
+    private void announceNow(Address peer, PublisherLog log, long sequence, PublisherLog.Retained message) {
+        context.send(peer, new TopicMessage.Announce(Urgency.LAZY, List.of(new Available(log.key, sequence, message.hops))));
+    }
+
+    // ---- graft and prune
+
+    /** Makes {@code from}, which pushed a new message, the parent. */
+    private void setParent(PublisherLog log, Address from) {
+        Address before = log.parent;
+        if (from.equals(before)) return;
+        log.parent = from;
+        makeLazy(log, from);
+        if (context.neighbors.contains(from)) log.link(from).prunedNanos = Long.MIN_VALUE;
+        // Prune immediately, so that the former parent does not push the next message too.
+        if (before != null && context.neighbors.contains(before)) prune(log, before);
+    }
+
+    // Returns whether this push crossed a prune that was just sent to the peer.
+    private boolean isStraggler(PublisherLog log, Address from) {
+        PublisherLog.Link link = log.linkOrNull(from);
+        return link != null
+                && link.prunedNanos != Long.MIN_VALUE
+                && context.nowNanos - link.prunedNanos < context.withDelay(2 * context.settings.ackNanos());
+    }
+
+    private void prune(PublisherLog log, Address peer) {
+        makeLazy(log, peer);
+        if (context.neighbors.contains(peer)) log.link(peer).prunedNanos = context.nowNanos;
+        context.send(peer, new TopicMessage.Prune(log.key));
+    }
+
+    /** Makes the link to that peer lazy. */
+    void makeLazy(PublisherLog log, Address peer) {
+        if (context.neighbors.contains(peer)) log.link(peer).child = false;
+        PeerLink link = context.peers.get(peer);
+        if (link != null) link.release(log.key, 0, Long.MAX_VALUE);
+    }
+
+    /** Makes the link to that peer eager. */
+    void graft(PublisherLog log, Address peer) {
+        if (!context.neighbors.contains(peer)) return;
+        log.link(peer).child = true;
+        if (peer.equals(log.parent)) log.parent = null; // the peer is now below this node
+    }
+
+    void neighborDown(Address peer) {
+        context.neighbors.remove(peer);
+        context.peers.remove(peer);
+        context.timers.cancel(new Timer.Retry(peer));
+        gapRepair.onPeerDown(peer);
+        for (PublisherLog log : context.logs.values()) {
+            log.removeLink(peer);
+            if (!peer.equals(log.parent)) continue;
+            log.parent = null;
+            replaceParent(log);
+        }
+    }
+
+    /** Replaces a lost parent with a neighbor that was no further from the publisher, and so is not a descendant. */
+    private void replaceParent(PublisherLog log) {
+        Address best = null;
+        int hops = log.hops;
+        for (Address peer : context.neighbors) {
+            PublisherLog.Link link = log.linkOrNull(peer);
+            if (link == null || link.hops < 0 || link.child) continue;
+            if (link.hops < hops || best == null && link.hops == hops) {
+                best = peer;
+                hops = link.hops;
+            }
+        }
+        if (best == null) return; // the next announcement will rebuild the link
+        setParent(log, best);
+        context.send(best, new TopicMessage.Want(log.key, log.low + 1, log.highest + 64, true));
+    }
+
+    // ---- announcements
+
+    void onAnnounced(Address from, Urgency urgency, Available available) {
+        PublisherLog log = context.logs.get(available.publisher());
+        long first = available.first();
+        if (log != null) {
+            log.onAnnounced(from, available);
+            PeerLink link = context.peers.get(from);
+            if (link != null) link.release(log.key, first, available.sequence());
+            if (log.local || log.hasSeen(available.sequence())) onKnown(log, from, urgency, available);
+            if (log.local) return;
+            first = Math.max(first, log.low + 1);
+        }
+        for (long sequence = first; sequence <= available.sequence(); sequence++)
+            if (log == null || !log.hasSeen(sequence))
+                onMissing(log, from, urgency, new MessageId(available.publisher(), sequence), available.hops());
+        if (log != null && log.isReliable() && available.sequence() - log.highest >= STALL_THRESHOLD)
+            gapRepair.onBurstStalled(log, first, available.sequence());
+    }
+
+    private void onKnown(PublisherLog log, Address from, Urgency urgency, Available available) {
+        PublisherLog.Retained message = log.retained.get(available.sequence());
+        if (message != null) {
+            if (available.before() == 0) message.addHolder(from);
+            largeMessages.addHolder(from, available.hops(), message);
+        }
+        if (urgency == Urgency.ACK_NEEDED) sender.ackNow(log, from, available.sequence());
+        else if (message != null && !log.local && context.neighbors.contains(from)) optimize(log, from, available, message);
+    }
+
+    private void onMissing(@Nullable PublisherLog log, Address from, Urgency urgency, MessageId id, int hops) {
+        // The parent announces instead of pushing when its window is full or it does not know this child.
+        if (urgency == Urgency.ACK_NEEDED || log != null && from.equals(log.parent)) {
+            gapRepair.requestAgain(id, from, urgency == Urgency.LAZY);
+            return;
+        }
+        boolean hasParent = log != null && log.parent != null && context.neighbors.contains(log.parent);
+        if (!hasParent && isPlanned()) { // the precomputed parent will probably push it
+            gapRepair.addMissing(id, from, context.settings.retryNanos());
+            return;
+        }
+        if (!hasParent && context.neighbors.contains(from) && gapRepair.requestWithGraft(id, from)) return;
+        // A whole subtree misses a message that was lost above it. The node closest to the publisher should request it
+        // first.
+        long delay = context.settings.graftNanos() + Math.min(hops, 32) * context.settings.ackNanos();
+        if (log != null) delay += 2 * log.lagNanos; // large messages arrive long after their announcements
+        gapRepair.addMissing(id, from, delay);
+    }
+
+    /** Grafts a link whose announcement took a shorter path than the payload, replacing the parent. */
+    private void optimize(PublisherLog log, Address from, Available available, PublisherLog.Retained message) {
+        PublisherLog.Link link = log.link(from);
+        link.hops = available.hops();
+        Address parent = log.parent;
+        if (parent == null || from.equals(parent) || !message.pushed || !message.from.equals(parent)) return;
+        if (link.child || !context.neighbors.contains(parent)) return;
+        if (available.sequence() != log.highest || message.hops - (available.hops() + 1) < OPTIMIZE_HOPS) return;
+        setParent(log, from);
+        context.send(from, new TopicMessage.Want(log.key, log.highest + 1, log.highest + 1, true));
+    }
+}

@@ -1,0 +1,438 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.topic.TopicMessage.Gone;
+import dev.grapevine.topic.TopicMessage.Watermark;
+import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.wire.Hash;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects and requests missing messages: first from peers that announced them, and finally by anti-entropy from any
+ * member.
+ */
+final class GapRepair {
+    private static final int MAX_MISSING = 20_000;
+    private static final int MAX_ANNOUNCERS = 8;
+    private static final int MAX_ATTEMPTS = 10;
+    private static final int MISSES_TO_GRAFT = 2;
+    private static final int MAX_GAP = 512;
+    private static final int MAX_GRAFTS = 1_024;
+    private static final int CATCH_UP_BATCH = 64; // messages per request
+    private static final int LOGS_PER_HASH = 16;
+
+    /** The repair state of one missing message. */
+    static final class Missing {
+        final List<Address> announcers = new ArrayList<>(2); // peers that have it
+        final long sinceNanos;
+        long graceUntilNanos; // no request before then while the parent is still pushing
+        int attempts;
+        long requestedNanos = Long.MIN_VALUE;
+        boolean graft; // whether the last request was also a graft
+
+        @Nullable
+        Address requestedFrom;
+
+        Missing(long sinceNanos) {
+            this.sinceNanos = sinceNanos;
+        }
+    }
+
+    /** A catch-up request for messages up to {@code last}, to a peer that has them up to {@code top}. */
+    private record CatchUpRequest(Address peer, long atNanos, long last, long top) {}
+
+    /** The members that report a gap as evicted, and the range that they all agree on. */
+    private record LossReport(long low, long last, List<Address> witnesses) {}
+
+    private final TopicContext context;
+    private final MessageStore store;
+    private final OutageTracker outages;
+    private final LinkedHashMap<MessageId, Missing> missing = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, Long> grafting = new LinkedHashMap<>(); // when a graft was sent, by publisher
+    private final LinkedHashMap<Long, LossReport> lossReports = new LinkedHashMap<>();
+    private final LinkedHashMap<Long, CatchUpRequest> catchUps = new LinkedHashMap<>(); // the last catch-up request per publisher
+    private long comparedNanos = Long.MIN_VALUE / 2;
+    private int backoffShift; // consecutive comparisons that found nothing
+    private long progressWhenCompared = -1;
+    private long digestNanos = Long.MIN_VALUE / 2; // when the digest was computed
+    long digestUntilNanos = Long.MAX_VALUE; // when it may change without any input
+    int digest;
+
+    GapRepair(TopicContext context, MessageStore store, OutageTracker outages) {
+        this.context = context;
+        this.store = store;
+        this.outages = outages;
+    }
+
+    // ---- single messages
+
+    /** Records that {@code from} has a message that this node lacks. Returns null if too many are missing. */
+    @Nullable
+    Missing addMissing(MessageId id, Address from, long delayNanos) {
+        Missing entry = missing.get(id);
+        if (entry == null) {
+            if (missing.size() >= MAX_MISSING) return null;
+            entry = new Missing(context.nowNanos);
+            missing.put(id, entry);
+            context.timers.set(id, context.nowNanos + context.adaptiveTimeout(delayNanos));
+        }
+        if (entry.announcers.size() < MAX_ANNOUNCERS && !entry.announcers.contains(from)) entry.announcers.add(from);
+        return entry;
+    }
+
+    /** Requests a message from {@code from} with a graft, unless another request is pending. */
+    boolean requestWithGraft(MessageId id, Address from) {
+        Missing known = missing.get(id);
+        if (known != null && known.requestedFrom != null) return false;
+        Long first = grafting.get(id.publisher());
+        // The pending graft will bring this message too.
+        if (first != null && context.nowNanos - first < context.adaptiveTimeout(context.settings.retryNanos())) return false;
+        Missing entry = addMissing(id, from, context.settings.retryNanos());
+        if (entry == null) return false;
+        if (grafting.size() > MAX_GRAFTS) grafting.pollFirstEntry();
+        grafting.put(id.publisher(), context.nowNanos);
+        PublisherLog log = context.logs.get(id.publisher());
+        // Later messages may be in flight to others before the new parent receives the graft.
+        boolean newest = log == null || id.sequence() >= log.highest;
+        request(id, newest ? id.sequence() + CATCH_UP_BATCH - 1 : id.sequence(), entry, from, true);
+        return true;
+    }
+
+    /**
+     * Requests a message that only {@code from} will deliver, unless a request was just sent.
+     *
+     * @param graft whether to ask for eager push of the following messages
+     */
+    void requestAgain(MessageId id, Address from, boolean graft) {
+        Missing entry = addMissing(id, from, context.settings.retryNanos());
+        if (entry == null) return;
+        // The response may be in flight. If not, the timer retries.
+        boolean justRequested = entry.requestedFrom != null
+                && context.nowNanos - entry.requestedNanos < context.adaptiveTimeout(context.settings.requestNanos() / 2);
+        if (!justRequested) request(id, id.sequence(), entry, from, graft && context.neighbors.contains(from));
+    }
+
+    private void request(MessageId id, long last, Missing entry, Address peer, boolean graft) {
+        entry.requestedFrom = peer;
+        entry.requestedNanos = context.nowNanos;
+        entry.graft = graft;
+        entry.attempts++;
+        PublisherLog log = context.logs.get(id.publisher());
+        PublisherLog.Link link = log == null ? null : log.linkOrNull(peer);
+        if (graft && link != null) link.prunedNanos = Long.MIN_VALUE; // it may push again
+        context.send(peer, new TopicMessage.Want(id.publisher(), id.sequence(), last, graft));
+        long timeout = context.adaptiveTimeout(context.settings.requestNanos()) << Math.clamp(entry.attempts - 5, 0, 4);
+        context.timers.set(id, context.nowNanos + timeout);
+    }
+
+    void onMissingTimeout(MessageId id) {
+        Missing entry = missing.get(id);
+        if (entry == null) return;
+        PublisherLog log = context.logs.get(id.publisher());
+        if (entry.announcers.isEmpty()
+                || entry.attempts >= MAX_ATTEMPTS
+                || log != null && (log.local || log.hasSeen(id.sequence()))) {
+            missing.remove(id); // later announcements and comparisons can find it again
+            return;
+        }
+        if (log != null
+                && entry.attempts == 0
+                && log.pushedNanos > entry.sinceNanos
+                && context.nowNanos < entry.graceUntilNanos) {
+            context.timers.set(id, entry.graceUntilNanos);
+            return;
+        }
+        Address next = nearest(entry, log == null ? null : log.parent);
+        entry.announcers.remove(next);
+        entry.announcers.add(next); // to the end of the queue
+        // A few losses probably happened further up the tree. Grafting elsewhere would leave two eager links.
+        boolean graft = true;
+        if (log != null && log.parent != null && context.neighbors.contains(log.parent)) {
+            boolean other = !next.equals(log.parent);
+            graft = other && log.misses >= MISSES_TO_GRAFT;
+            if (other) log.misses++;
+        }
+        request(id, id.sequence(), entry, next, graft && context.neighbors.contains(next));
+    }
+
+    // Chooses the peer to ask: the parent, otherwise the nearest announcer. Retries go round robin.
+    private Address nearest(Missing entry, @Nullable Address parent) {
+        Address nearest = entry.announcers.getFirst();
+        if (entry.attempts > 0) return nearest;
+        if (parent != null && entry.announcers.contains(parent)) return parent;
+        for (Address announcer : entry.announcers) if (context.rttNanos(announcer) < context.rttNanos(nearest)) nearest = announcer;
+        return nearest;
+    }
+
+    /**
+     * Handles a burst that stopped before these announced messages, which suggests that an ancestor has died. Unless
+     * the parent resumes, they are requested early; nodes closer to the root go first.
+     */
+    void onBurstStalled(PublisherLog log, long first, long last) {
+        long waitNanos =
+                context.settings.retryNanos() + Math.min(log.hops, 32) * context.settings.ackNanos() + 2 * log.lagNanos;
+        long due = context.nowNanos + context.adaptiveTimeout(waitNanos);
+        for (long sequence = first; sequence <= last; sequence++) {
+            MessageId id = new MessageId(log.key, sequence);
+            Missing entry = missing.get(id);
+            if (entry == null || entry.attempts > 0 || entry.graceUntilNanos != 0) continue;
+            entry.graceUntilNanos = context.timers.deadlineNanos(id);
+            context.setNoLater(id, due);
+        }
+    }
+
+    /** Handles a pushed message that arrived before its predecessors, which are lost or reordered. */
+    void onGap(PublisherLog log, long first, long last, Address from) {
+        long start = Math.max(Math.max(first, log.low + 1), last - MAX_GAP);
+        long due = context.nowNanos + context.adaptiveTimeout(context.settings.ackNanos() / 2);
+        for (long sequence = start; sequence <= last; sequence++) {
+            if (log.above.contains(sequence)) continue;
+            MessageId id = new MessageId(log.key, sequence);
+            Missing entry = addMissing(id, from, context.settings.ackNanos() / 2);
+            // The message was announced, and the tree has evidently lost it. For reliable messages the parent notices
+            // too and retries.
+            if (entry != null && entry.attempts == 0 && !log.isReliable() && context.timers.deadlineNanos(id) > due) {
+                entry.announcers.remove(from);
+                entry.announcers.addFirst(from);
+                context.timers.set(id, due);
+            }
+        }
+    }
+
+    /**
+     * Handles a requested message. Pipelines the next catch-up request if this batch is nearly done, and takes an RTT
+     * sample if the request was not retried.
+     */
+    void onResponse(PublisherLog log, long sequence, Address from) {
+        long publisher = log.key;
+        CatchUpRequest catchUp = catchUps.get(publisher);
+        if (catchUp != null && catchUp.top() > catchUp.last() && sequence > catchUp.last() - CATCH_UP_BATCH / 4 && from.equals(catchUp.peer()))
+            catchUp(from, new Watermark(publisher, catchUp.top()), log, catchUp.last());
+        Missing entry = missing.get(new MessageId(publisher, sequence));
+        if (entry != null && entry.attempts == 1 && from.equals(entry.requestedFrom))
+            context.addDelaySample(context.nowNanos - entry.requestedNanos + context.settings.ackNanos());
+    }
+
+    /** Stops repairing a message that has arrived. Returns null if it was not missing. */
+    @Nullable
+    Missing onReceived(long publisher, long sequence) {
+        Missing entry = missing.isEmpty() ? null : missing.remove(new MessageId(publisher, sequence));
+        if (entry == null) return null;
+        context.timers.cancel(new MessageId(publisher, sequence));
+        if (entry.graft) grafting.remove(publisher);
+        return entry;
+    }
+
+    void onPeerDown(Address peer) {
+        missing.forEach((id, entry) -> {
+            entry.announcers.remove(peer);
+            if (!peer.equals(entry.requestedFrom)) return;
+            entry.requestedFrom = null;
+            context.timers.set(id, context.nowNanos);
+        });
+    }
+
+    // ---- anti-entropy
+
+    private boolean isCompared(PublisherLog log, long sinceNanos) {
+        return log.isReliable() && log.newestNanos > sinceNanos && context.nowNanos < comparedUntilNanos(log);
+    }
+
+    private long comparedUntilNanos(PublisherLog log) {
+        return log.newestNanos - log.suspendedNanos + log.publisher.windowNanos() + context.settings.compareNanos();
+    }
+
+    /** Returns whether messages arrived recently enough to run periodic anti-entropy. */
+    boolean isActive() {
+        for (PublisherLog log : context.logs.sequencedValues().reversed()) {
+            if (context.nowNanos - log.touchedNanos >= 16 * context.settings.settleNanos()) return false;
+            if (log.isReliable() && !log.retained.isEmpty()) return true;
+        }
+        return false;
+    }
+
+    /**
+     * Recomputes the digest if anything may have changed. It covers only idle publishers, because under steady traffic
+     * no two nodes ever have the same messages.
+     */
+    void refreshDigest() {
+        if (context.nowNanos < digestUntilNanos || context.nowNanos - digestNanos < context.settings.settleNanos() / 8) return;
+        digestNanos = context.nowNanos;
+        digestUntilNanos = Long.MAX_VALUE;
+        long hash = 0;
+        for (PublisherLog log : context.logs.values()) {
+            if (!isCompared(log, context.evictedBeforeNanos)) continue;
+            long idleNanos = log.touchedNanos + 4 * context.settings.settleNanos();
+            boolean isIdle = context.nowNanos >= idleNanos;
+            if (isIdle) hash ^= Hash.mix(log.key ^ Hash.mix(log.low));
+            digestUntilNanos = Math.min(digestUntilNanos, isIdle ? comparedUntilNanos(log) : idleNanos);
+        }
+        digest = Long.hashCode(hash);
+    }
+
+    private long watermark(PublisherLog log) {
+        return log.topBefore(context.nowNanos - context.settings.settleNanos());
+    }
+
+    /** Starts a comparison with {@code peer}. */
+    void compare(Address peer) {
+        // Back off while comparisons find nothing: differences caused by eviction cannot be repaired.
+        long progress = context.delivered + context.lost;
+        boolean progressed = progress != progressWhenCompared || outages.outageEndNanos >= comparedNanos;
+        if (progressed) backoffShift = 0;
+        if (context.nowNanos - comparedNanos < context.settings.settleNanos() << backoffShift) return;
+        if (!progressed) backoffShift = Math.min(backoffShift + 1, 6);
+        progressWhenCompared = progress;
+        comparedNanos = context.nowNanos;
+        int count = 1;
+        while (count < TopicMessage.MAX_HASHES && count * LOGS_PER_HASH < context.logs.size()) count *= 2;
+        long sinceNanos = context.evictedBeforeNanos;
+        context.send(peer, new TopicMessage.Compare(context.ageMillis(sinceNanos), hashes(count, sinceNanos)));
+    }
+
+    private List<Integer> hashes(int count, long sinceNanos) {
+        int[] hashes = new int[count];
+        for (PublisherLog log : context.logs.values())
+            if (isCompared(log, sinceNanos))
+                hashes[(int) log.key & count - 1] ^= (int) Hash.mix(log.key ^ Hash.mix(watermark(log)));
+        return Arrays.stream(hashes).boxed().toList();
+    }
+
+    void onCompare(Address from, int ageMillis, List<Integer> remote) {
+        long sinceNanos = context.evictedBeforeNanos;
+        if (ageMillis < Integer.MAX_VALUE) {
+            sinceNanos = Math.max(sinceNanos, context.nowNanos - ageMillis * 1_000_000L);
+            outages.onPeerEvicted(sinceNanos);
+        }
+        List<Integer> local = hashes(remote.size(), sinceNanos);
+        List<PublisherLog> differing = new ArrayList<>();
+        for (PublisherLog log : context.logs.values()) {
+            int hash = (int) log.key & remote.size() - 1;
+            if (isCompared(log, sinceNanos) && !local.get(hash).equals(remote.get(hash))) differing.add(log);
+        }
+        sendWatermarks(from, differing);
+    }
+
+    /**
+     * Reminds a returned member of publishers that left anti-entropy early because of an apparent host suspend. If that
+     * was only a clock step, the member might otherwise never learn of them. Repeats with backoff for as long as the
+     * monotonic clock would still compare them. Other members are not told, because they had the messages and may have
+     * dropped their logs.
+     */
+    void remind(Timer.Remind due) {
+        List<PublisherLog> early = new ArrayList<>();
+        for (PublisherLog log : context.logs.values()) {
+            long untilNanos = comparedUntilNanos(log);
+            if (context.nowNanos < untilNanos || context.nowNanos >= untilNanos + log.suspendedNanos) continue;
+            if (log.isReliable() && log.newestNanos >= due.sinceNanos()) early.add(log);
+        }
+        Member member = context.node().member(due.member());
+        // The clock may also jump before the member has caught up.
+        boolean catchingUp = due.waitNanos() <= 8 * context.settings.settleNanos() && !context.logs.isEmpty();
+        if (early.isEmpty() && !catchingUp || member == null) return;
+        if (member.isLive()) sendWatermarks(member.address(), early);
+        long waitNanos = Math.min(2 * due.waitNanos(), context.settings.compareNanos() / 8);
+        context.timers.set(new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), context.nowNanos + due.waitNanos());
+    }
+
+    /** Sends a peer this node's high-water marks for these logs. */
+    void sendWatermarks(Address to, List<PublisherLog> feeds) {
+        List<Watermark> watermarks = new ArrayList<>();
+        for (PublisherLog log : feeds) watermarks.add(new Watermark(log.key, watermark(log)));
+        context.send(to, watermarks, Math.max(1, (context.node().maxDatagramBytes() - 8) / 18), TopicMessage.Watermarks::new);
+    }
+
+    void onWatermark(Address from, Watermark remote) {
+        PublisherLog log = context.logs.get(remote.publisher());
+        if (log != null && (log.local || !log.isReliable()) || remote.top() == 0) return;
+        if (log != null && remote.top() <= log.low) return;
+        CatchUpRequest before = catchUps.get(remote.publisher());
+        if (before != null
+                && !before.peer().equals(from)
+                && context.nowNanos - before.atNanos() < 2 * context.settings.retryNanos()) return;
+        // For an unknown publisher, request only the newest messages first. They show whether there are more.
+        catchUp(from, remote, log, log == null ? Math.max(0, remote.top() - CATCH_UP_BATCH) : log.low);
+    }
+
+    /** Requests the first messages that are missing after {@code low}. */
+    private void catchUp(Address from, Watermark remote, @Nullable PublisherLog log, long low) {
+        int wanted = 0;
+        long end = low;
+        long rangeStart = -1;
+        long last = Math.min(remote.top(), low + PublisherLog.MAX_AHEAD);
+        for (long sequence = low + 1; sequence <= last + 1 && (wanted < CATCH_UP_BATCH || rangeStart >= 0); sequence++) {
+            boolean isMissing = sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.above.contains(sequence));
+            if (isMissing) {
+                wanted++;
+                end = sequence;
+                if (rangeStart < 0) rangeStart = sequence;
+            } else if (rangeStart >= 0) {
+                context.send(from, new TopicMessage.Want(remote.publisher(), rangeStart, sequence - 1, false));
+                rangeStart = -1;
+            }
+        }
+        recordCatchUp(remote.publisher(), from, end, remote.top());
+    }
+
+    private void recordCatchUp(long publisher, Address peer, long last, long top) {
+        catchUps.putLast(publisher, new CatchUpRequest(peer, context.nowNanos, last, top));
+        if (catchUps.size() > MAX_MISSING) catchUps.pollFirstEntry();
+    }
+
+    /** Requests everything before the first message received from a publisher. */
+    void requestBefore(PublisherLog log, long sequence, Address peer) {
+        context.send(peer, new TopicMessage.Want(log.key, 1, sequence - 1, false));
+        recordCatchUp(log.key, peer, sequence - 1, 0);
+    }
+
+    /** Handles a peer's report that it has evicted all messages up to {@code gone.last()}. */
+    void onGone(Address from, Gone gone) {
+        PublisherId publisher = gone.publisher();
+        long key = publisher.key();
+        // This is a response, so it was not queued during a local pause.
+        long publishedNanos = context.nowNanos - gone.ageMillis() * 1_000_000L;
+        long suspendedNanos = gone.suspendedMillis() * 1_000_000L;
+        PublisherLog log = context.logs.get(key);
+        if (log == null) {
+            if (publishedNanos <= context.evictedBeforeNanos) return;
+            if (context.isLocal(publisher) || !publisher.guarantee().isReliable()) return;
+            // Keep a log from now on, or the next announcement would report the same loss again.
+            log = store.open(publisher, publishedNanos);
+            log.suspendedNanos = suspendedNanos;
+        }
+        if (log.local || gone.last() <= log.low) return;
+        catchUps.remove(key); // another peer may be asked at once
+        long last = gone.last();
+        // Expired messages are gone everywhere. If the peer only ran out of memory or has a wrong clock, several
+        // members must agree. If no message proves the sequence number, several responses must, so that one bad packet
+        // does no harm. Those may all come from one member, which may be the only one left from that time.
+        boolean expired = context.nowNanos - publishedNanos >= publisher.windowNanos();
+        if (last > log.highest || !expired) {
+            LossReport report = lossReports.remove(key);
+            if (report == null || report.low() != log.low) report = new LossReport(log.low, last, new ArrayList<>());
+            if (expired || !report.witnesses().contains(from))
+                report.witnesses().add(from);
+            last = Math.min(last, report.last());
+            int needed = expired ? TopicContext.WITNESSES : context.witnesses();
+            if (report.witnesses().size() < needed) {
+                lossReports.put(key, new LossReport(log.low, last, report.witnesses()));
+                if (expired) context.send(from, new TopicMessage.Want(key, last, last, false)); // for the next response
+                backoffShift = 0; // the next comparison finds another witness
+                if (lossReports.size() > MAX_MISSING) lossReports.pollFirstEntry();
+                return;
+            }
+        }
+        log.newestNanos = Math.max(log.newestNanos, publishedNanos - suspendedNanos);
+        log.onEvicted(publishedNanos, suspendedNanos);
+        if (last > log.highest) log.claimedNanos = context.nowNanos;
+        // Messages from before this node joined are not a loss.
+        if (publishedNanos < context.joinedNanos || publishedNanos <= log.sinceNanos) store.skip(log, last);
+        else store.reportLostUpTo(log, last);
+    }
+}

@@ -1,0 +1,231 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.topic.TopicContext.Task;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Retains messages for their retention window, delivers them in the guaranteed order, and evicts the oldest at the
+ * memory limit.
+ */
+final class MessageStore {
+    private static final long TREE_IDLE_NANOS = 120_000_000_000L; // an idle tree is freed after this time
+    private static final long WINDOW_START_TIMEOUT_NANOS = 50_000_000_000L;
+    private static final int OVERHEAD_BYTES = 200; // estimated memory per message besides its payload
+    private static final int LOG_BYTES = 1_024; // estimated memory of an empty log
+
+    private final TopicContext context;
+    private final LargeMessages largeMessages;
+    private final ArrayDeque<PublisherLog> arrivals = new ArrayDeque<>(); // the log of each retained message, oldest first
+    private int evictedEarly; // of these, messages evicted out of arrival order
+    long retainedBytes;
+
+    MessageStore(TopicContext context, LargeMessages largeMessages) {
+        this.context = context;
+        this.largeMessages = largeMessages;
+    }
+
+    /**
+     * Creates the log of a publisher whose newest message dates from {@code publishedNanos}. At the limit, evicts the
+     * least recently used log.
+     */
+    PublisherLog open(PublisherId publisher, long publishedNanos) {
+        if (context.logs.size() >= context.settings.bufferBytes() / LOG_BYTES) {
+            for (PublisherLog oldest : context.logs.values()) {
+                if (oldest.local && !oldest.retained.isEmpty()) continue;
+                while (!oldest.retained.isEmpty()) evictEarly(oldest, false);
+                context.logs.remove(oldest.key);
+                // On other nodes, the same messages seem a little younger.
+                long newestNanos = oldest.newestNanos + context.settings.settleNanos() / 4;
+                context.evictedBeforeNanos = Math.max(context.evictedBeforeNanos, newestNanos);
+                break;
+            }
+        }
+        PublisherLog log = new PublisherLog(publisher, context.isLocal(publisher), context.nowNanos, publishedNanos, context.evictedBeforeNanos);
+        context.logs.put(log.key, log);
+        context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
+        return log;
+    }
+
+    void retain(PublisherLog log, long sequence, PublisherLog.Retained message) {
+        log.retained.put(sequence, message);
+        log.touchedNanos = context.nowNanos;
+        if (message.publishedNanos > log.newestNanos) {
+            log.newestNanos = message.publishedNanos;
+            log.suspendedNanos = 0;
+        }
+        context.logs.putLast(log.key, log);
+        if (log.isReliable()) context.setIfUnset(Task.COMPARE, context.nowNanos + context.settings.settleNanos());
+        context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
+        arrivals.add(log);
+        retainedBytes += message.bytes.length + OVERHEAD_BYTES;
+        while (retainedBytes > context.settings.bufferBytes()) {
+            PublisherLog oldest = arrivals.remove();
+            if (!consumeEarlyEviction(oldest)) evict(oldest, false);
+        }
+    }
+
+    /** Evicts the log's first message. */
+    private void evict(PublisherLog log, boolean expired) {
+        long sequence = log.retained.firstKey();
+        // Messages older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
+        // too.
+        boolean skipGap = expired ? log.isReliable() : log.isFifo();
+        if (skipGap && sequence > log.low + 1 && sequence <= log.low + PublisherLog.MAX_AHEAD) skipBefore(log, sequence);
+        PublisherLog.Retained evicted = log.retained.get(sequence);
+        if (evicted == null) return;
+        if (evicted.content != null && largeMessages.cancel(log, sequence, evicted.content)) onContentLost(log, sequence);
+        log.retained.remove(sequence);
+        log.onEvicted(evicted.publishedNanos, evicted.suspendedNanos);
+        retainedBytes -= evicted.bytes.length + OVERHEAD_BYTES;
+    }
+
+    /** Evicts the log's first message out of arrival order. */
+    private void evictEarly(PublisherLog log, boolean expired) {
+        evict(log, expired);
+        log.evictedEarly++;
+        if (++evictedEarly > arrivals.size() / 2) arrivals.removeIf(this::consumeEarlyEviction);
+    }
+
+    private boolean consumeEarlyEviction(PublisherLog next) {
+        if (next.evictedEarly == 0) return false;
+        next.evictedEarly--;
+        evictedEarly--;
+        return true;
+    }
+
+    // ---- delivering
+
+    /** Delivers a new message, or holds it back until its predecessors are here. */
+    void deliver(PublisherLog log, long sequence) {
+        PublisherLog.Retained message = log.retained.get(sequence);
+        if (message == null) return;
+        if (!log.isFifo()) {
+            publish(log, sequence, message);
+        } else {
+            if (sequence > log.deliveredUpTo) largeMessages.fetch(log, sequence, message);
+            deliverInOrder(log);
+        }
+    }
+
+    private void deliverInOrder(PublisherLog log) {
+        while (true) {
+            PublisherLog.Retained message = log.retained.get(log.deliveredUpTo + 1);
+            if (message != null) {
+                if (!publish(log, log.deliveredUpTo + 1, message)) return;
+                log.deliveredUpTo++;
+            } else if (log.deliveredUpTo < log.low) { // skipped
+                Long next = log.retained.higherKey(log.deliveredUpTo);
+                log.deliveredUpTo = next == null ? log.low : Math.min(log.low, next - 1);
+            } else {
+                return;
+            }
+        }
+    }
+
+    private boolean publish(PublisherLog log, long sequence, PublisherLog.Retained message) {
+        byte[] bytes = largeMessages.bytes(log, sequence, message);
+        if (bytes == null) return false;
+        if (!log.local) context.delivered++;
+        context.publish(new TopicEvent.Delivered(log.publisher, sequence, bytes, message.from, message.hops, context.nowNanos));
+        return true;
+    }
+
+    // ---- loss
+
+    /** Reports the missing messages up to {@code last} as lost, and continues after them. */
+    void reportLostUpTo(PublisherLog log, long last) {
+        long first = log.low + 1;
+        for (long seen : List.copyOf(log.above.headSet(last, true))) {
+            if (seen > first) publishLost(log, first, seen - 1);
+            first = seen + 1;
+        }
+        if (first <= last) publishLost(log, first, last);
+        skip(log, last);
+    }
+
+    /** Skips the messages before this one. They are not reported as lost if even this one predates the node's join. */
+    private void skipBefore(PublisherLog log, long sequence) {
+        PublisherLog.Retained next = log.retained.get(sequence);
+        if (next != null && next.publishedNanos < context.joinedNanos) skip(log, sequence - 1);
+        else reportLostUpTo(log, sequence - 1);
+    }
+
+    /** Continues after {@code last} without reporting a loss. */
+    void skip(PublisherLog log, long last) {
+        log.skipTo(last);
+        if (log.isFifo()) deliverInOrder(log);
+    }
+
+    /** Handles a large message whose content is lost on all members. */
+    void onContentLost(PublisherLog log, long sequence) {
+        if (log.isReliable()) publishLost(log, sequence, sequence);
+        if (!log.isFifo() || log.deliveredUpTo + 1 != sequence) return;
+        log.deliveredUpTo++;
+        deliverInOrder(log);
+    }
+
+    private void publishLost(PublisherLog log, long first, long last) {
+        context.lost += last - first + 1;
+        context.publish(new TopicEvent.Lost(log.publisher, first, last));
+    }
+
+    // ---- expiry
+
+    /**
+     * Handles an apparent host suspend of {@code nanos}; a negative value retracts one. Peers may have dropped these
+     * publishers from anti-entropy meanwhile. This node still keeps its logs for the full time, because it may have
+     * been a clock step and copies may still circulate. But it ages its messages, so that they do not outlive the
+     * peers' deduplication state.
+     */
+    void onSuspend(long nanos) {
+        for (PublisherLog log : context.logs.values()) {
+            for (PublisherLog.Retained message : log.retained.values()) message.suspendedNanos = Math.max(0, message.suspendedNanos + nanos);
+            if (nanos > 0 && log.hasUnackedLocal()) continue; // stays in anti-entropy, so that others learn of it
+            log.suspendedNanos = Math.max(0, log.suspendedNanos + nanos);
+            log.evictedSuspendedNanos = Math.max(0, log.evictedSuspendedNanos + nanos);
+        }
+        // Sweep now: such an old message would appear to predate its receiver.
+        if (!context.logs.isEmpty()) context.setNoLater(Task.SWEEP, context.nowNanos);
+    }
+
+    /** Drops what has expired and schedules the next sweep. An empty log needs no sweep until it expires. */
+    void sweep() {
+        long next = Long.MAX_VALUE;
+        for (PublisherLog log : List.copyOf(context.logs.values())) next = Math.min(next, sweep(log));
+        largeMessages.sweep();
+        context.peers.entrySet().removeIf(entry -> entry.getValue().isIdle() && !context.neighbors.contains(entry.getKey()));
+        if (!largeMessages.isEmpty() || !context.neighbors.containsAll(context.peers.keySet())) next = context.nowNanos;
+        if (next != Long.MAX_VALUE) context.setNoLater(Task.SWEEP, Math.max(next, context.nowNanos + TopicContext.SWEEP_NANOS));
+    }
+
+    /** Sweeps one log and returns when it needs the next sweep. */
+    private long sweep(PublisherLog log) {
+        long windowNanos = log.publisher.windowNanos();
+        long next = Long.MAX_VALUE;
+        for (Map.Entry<Long, PublisherLog.Retained> first; (first = log.retained.firstEntry()) != null; evictEarly(log, true)) {
+            long untilNanos = first.getValue().publishedNanos - first.getValue().suspendedNanos + windowNanos;
+            if (context.nowNanos < untilNanos) {
+                next = untilNanos;
+                break;
+            }
+        }
+        // No member has told us where the window starts.
+        if (log.low == 0 && !log.above.isEmpty() && log.above.first() <= PublisherLog.MAX_AHEAD) {
+            if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
+                next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);
+            else skipBefore(log, log.above.first());
+        }
+        if (!log.retained.isEmpty()) return next;
+        long untilNanos = log.newestNanos + windowNanos + context.settings.historyNanos();
+        if (context.nowNanos >= untilNanos) {
+            context.logs.remove(log.key);
+            return Long.MAX_VALUE;
+        }
+        long treeNanos = log.touchedNanos + TREE_IDLE_NANOS;
+        if (context.nowNanos >= treeNanos) log.clearTree();
+        else untilNanos = Math.min(untilNanos, treeNanos);
+        return Math.min(next, untilNanos);
+    }
+}

@@ -1,0 +1,117 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.topic.TopicContext.Timer;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Tracks outages: times when this node was suspended or partitioned from other members. Publishes {@link
+ * TopicEvent.Missed} if an outage outlasted the history that peers keep.
+ */
+final class OutageTracker {
+    private static final long MINUTE_NANOS = 60_000_000_000L; // all signs of one outage appear within this time
+    private static final long LONG_AGO = Long.MIN_VALUE / 2;
+    private static final int CATCH_UP_FACTOR = 2; // each second of uptime makes up for this many seconds of outage
+
+    /** A member's process that has been unreachable since then. */
+    private record Outage(long generation, long sinceNanos) {}
+
+    private final TopicContext context;
+    private final Map<String, Outage> outages =
+            new HashMap<>(); // by name, until it returns or is reaped; never iterated
+    long ackedNanos = LONG_AGO; // when a member last acked a probe
+    private long ackedBeforeSuspendNanos = LONG_AGO;
+    private String lastReturned = ""; // the member that last returned after a long outage
+    private long lastReturnedNanos = LONG_AGO; // when it did
+    private long outageStartNanos; // start of this node's last outage
+    long outageEndNanos = LONG_AGO; // and its end
+    private long missedNanos = LONG_AGO; // when Missed was last published
+
+    OutageTracker(TopicContext context) {
+        this.context = context;
+    }
+
+    /** Handles a host suspend. The monotonic clock stopped, so timestamps are shifted back by its length. */
+    void onSuspend(long nanos) {
+        ackedBeforeSuspendNanos = ackedNanos;
+        missedNanos -= nanos;
+        outageEndNanos -= nanos;
+        outageStartNanos -= nanos;
+        onPause(nanos);
+        if (context.joinedNanos != Long.MAX_VALUE) context.joinedNanos -= nanos;
+    }
+
+    /** Handles a local pause of {@code nanos}. */
+    void onPause(long nanos) {
+        context.onResume(nanos);
+        onOutage(nanos);
+    }
+
+    /**
+     * Records that this node received nothing for {@code nanos}. Outages add up if there was no time to catch up
+     * between them.
+     */
+    void onOutage(long nanos) {
+        long behindNanos = 0;
+        long gapNanos = context.nowNanos - nanos - outageEndNanos; // negative if two signs belong to the same outage
+        if (gapNanos < MINUTE_NANOS && missedNanos < outageEndNanos)
+            behindNanos = outageEndNanos - outageStartNanos + Math.min(gapNanos, -CATCH_UP_FACTOR * gapNanos);
+        outageStartNanos = context.nowNanos - nanos - Math.max(0, behindNanos);
+        outageEndNanos = context.nowNanos;
+        if (outageEndNanos - outageStartNanos >= context.settings.compareNanos() && context.joinedNanos != Long.MAX_VALUE)
+            reportMissed();
+    }
+
+    /** Handles a peer that has evicted the publishers whose newest message is older than {@code nanos}. */
+    void onPeerEvicted(long nanos) {
+        if (context.nowNanos - outageEndNanos < MINUTE_NANOS && outageStartNanos < nanos && context.joinedNanos < nanos)
+            reportMissed();
+    }
+
+    /** Reports an outage once, although several signs of it may follow. */
+    private void reportMissed() {
+        if (outageStartNanos < missedNanos && context.nowNanos - missedNanos < MINUTE_NANOS) return;
+        missedNanos = context.nowNanos;
+        context.publish(new TopicEvent.Missed(context.nowNanos - outageStartNanos));
+    }
+
+    /**
+     * Detects a healed partition: several members return after so long that what they published may be unknown. A
+     * member that failed long ago was reaped and joins again, but its generation shows that it ran all along.
+     */
+    void onMemberChanged(MemberChanged change) {
+        if (!context.topology.isStable()) return; // neighbors come and go all the time
+        Member member = change.member();
+        Kind kind = change.kind();
+        if (kind == Kind.SUSPECTED || kind == Kind.FAILED) {
+            outages.putIfAbsent(member.name(), new Outage(member.generation(), context.nowNanos));
+            return;
+        }
+        if (kind == Kind.REAPED) outages.remove(member.name());
+        if (!member.isLive() || member.name().equals(context.self)) return;
+        Outage outage = outages.remove(member.name());
+        if (outage != null && outage.generation == member.generation()) scheduleReminder(member, outage.sinceNanos);
+        long outageNanos = 0;
+        if (outage != null) outageNanos = context.nowNanos - outage.sinceNanos;
+        else if (kind == Kind.JOINED && context.joinedNanos != Long.MAX_VALUE)
+            outageNanos = Math.min(
+                    context.nowNanos - context.joinedNanos, (context.node().epochMillis() - member.generation()) * 1_000_000);
+        if (outageNanos < context.settings.compareNanos()) return;
+        if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < MINUTE_NANOS) onOutage(outageNanos);
+        lastReturned = member.name();
+        lastReturnedNanos = context.nowNanos;
+    }
+
+    /**
+     * Schedules {@link GapRepair#remind}. The member was unreachable for some time before it was suspected. But if no
+     * probe was acked after that, this node was the isolated one, and the member lacks nothing that it has from that
+     * time.
+     */
+    private void scheduleReminder(Member member, long sinceNanos) {
+        if (sinceNanos < ackedBeforeSuspendNanos) sinceNanos -= MINUTE_NANOS;
+        context.timers.set(new Timer.Remind(member.name(), sinceNanos, context.settings.settleNanos()), context.nowNanos);
+    }
+}

@@ -1,0 +1,287 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Guarantee;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.transfer.ContentId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's state for one publisher: which messages were seen, which are retained, and the node's position in that
+ * publisher's tree.
+ */
+final class PublisherLog {
+    /** A retained message. A large one has a content id instead of bytes. */
+    static final class Retained {
+        final byte[] bytes;
+        final @Nullable ContentId content;
+        final int hops;
+        final Address from;
+        final boolean pushed;
+        final long publishedNanos; // when it was published, by this node's clock
+        final long receivedNanos;
+        private @Nullable List<Address> holders; // peers known to have it, besides what their links record
+        long suspendedNanos; // upper bound of host suspend time since then
+
+        Retained(
+                byte[] bytes,
+                @Nullable ContentId content,
+                int hops,
+                Address from,
+                boolean pushed,
+                long publishedNanos,
+                long receivedNanos) {
+            this.bytes = bytes;
+            this.content = content;
+            this.hops = hops;
+            this.from = from;
+            this.pushed = pushed;
+            this.publishedNanos = publishedNanos;
+            this.receivedNanos = receivedNanos;
+        }
+
+        void addHolder(Address peer) {
+            if (peer.equals(from)) return;
+            if (holders == null) holders = new ArrayList<>(4);
+            if (holders.size() < 64 && !holders.contains(peer)) holders.add(peer);
+        }
+
+        boolean isHeldBy(Address peer) {
+            return peer.equals(from) || holders != null && holders.contains(peer);
+        }
+    }
+
+    /** The link to one neighbor in this publisher's tree. */
+    static final class Link {
+        final Address peer;
+        boolean child; // eager push if true, otherwise lazy announcements
+        boolean fresh = true; // nothing was announced yet
+        int hops = -1; // of its newest lazy announcement
+        private long low; // the neighbour has everything up to here
+
+        private @Nullable Available announced; // the range it announced last
+
+        Link(Address peer) {
+            this.peer = peer;
+        }
+
+        /** Returns whether the neighbor has acked messages of this publisher. */
+        boolean hasAcked() {
+            return low > 0;
+        }
+
+        /** The first message from {@code sequence} on that the neighbour is not known to have. */
+        long firstUnknown(long sequence) {
+            Available range = announced;
+            long first = Math.max(sequence, low + 1);
+            return range != null && first >= range.first() && first <= range.sequence() ? range.sequence() + 1 : first;
+        }
+
+        /** When this node sent the neighbor a prune. */
+        long prunedNanos = Long.MIN_VALUE;
+    }
+
+    /** How far beyond a gap messages are accepted. This bounds memory if a message never arrives. */
+    static final int MAX_AHEAD = 8192;
+
+    /** The reordering window of best-effort messages. */
+    static final int REORDER_WINDOW = MAX_AHEAD / 8;
+
+    final PublisherId publisher;
+    final long key;
+    boolean local; // published by this process
+    final TreeMap<Long, Retained> retained = new TreeMap<>();
+    final TreeSet<Long> above = new TreeSet<>(); // seen beyond the first gap
+    private final ArrayList<Link> links = new ArrayList<>(0); // few, so a search is faster than a map
+    long low; // everything up to here was seen or skipped; 0 until the start of the window is known
+    private long top; // cached result of topBefore
+    int evictedEarly; // messages evicted out of arrival order
+    long highest;
+    private long acked; // some peer has acked everything up to here
+    private long highestReceived; // the highest that arrived
+    long claimedNanos = Long.MAX_VALUE; // when peers claimed a higher sequence
+    long deliveredUpTo; // FIFO only: everything up to here was delivered or skipped
+    long touchedNanos; // when the newest message arrived
+    final long sinceNanos; // older messages may have been delivered before this log was last evicted
+    long newestNanos; // when the newest message was published
+    long suspendedNanos; // upper bound of host suspend time since then
+    long evictedNanos; // when the newest evicted message was published
+    long evictedSuspendedNanos; // upper bound of its holders' suspend time since then
+
+    @Nullable
+    Address parent;
+
+    int hops; // of the newest pushed message
+    long pushedNanos; // when it arrived
+    int misses; // consecutive messages requested from peers other than the parent
+    long lagNanos; // recent maximum delay of a push after its announcement
+
+    long pushedTo; // newest pushed best-effort message; gaps before it were requested
+
+    PublisherLog(PublisherId publisher, boolean local, long nowNanos, long publishedNanos, long sinceNanos) {
+        this.sinceNanos = sinceNanos;
+        this.publisher = publisher;
+        key = publisher.key();
+        this.local = local;
+        touchedNanos = nowNanos;
+        newestNanos = publishedNanos;
+        evictedNanos = publishedNanos;
+    }
+
+    boolean isReliable() {
+        return publisher.guarantee().isReliable();
+    }
+
+    boolean isFifo() {
+        return publisher.guarantee() == Guarantee.FIFO;
+    }
+
+    // ---- received messages
+
+    boolean hasSeen(long sequence) {
+        return sequence <= low || above.contains(sequence);
+    }
+
+    /** Marks {@code sequence} as seen. */
+    void markSeen(long sequence) {
+        highest = Math.max(highest, sequence);
+        highestReceived = Math.max(highestReceived, sequence);
+        if (sequence == low + 1 && above.isEmpty()) { // fast path
+            low = sequence;
+            return;
+        }
+        above.add(sequence);
+        // Best effort does not repair old gaps, so skip them.
+        if (!isReliable() && above.size() > REORDER_WINDOW) low = Math.max(low, above.first() - 1);
+        advanceLow();
+    }
+
+    private void advanceLow() {
+        while (!above.isEmpty() && above.first() == low + 1) {
+            above.pollFirst();
+            low++;
+        }
+    }
+
+    /**
+     * Handles a newly published message. If its sequence is below one that peers claimed, the claim was false and is
+     * rolled back.
+     */
+    void onPublished(long sequence, long publishedNanos) {
+        if (sequence <= highestReceived || sequence > low || publishedNanos <= claimedNanos) return;
+        low = sequence - 1;
+        highest = low;
+        deliveredUpTo = Math.min(deliveredUpTo, low);
+        top = Math.min(top, low);
+    }
+
+    /** Skips all missing messages up to {@code sequence}. */
+    void skipTo(long sequence) {
+        highest = Math.max(highest, sequence);
+        low = Math.max(low, sequence);
+        above.headSet(sequence, true).clear();
+        advanceLow();
+    }
+
+    /** Records the eviction of a message that was published at that time. */
+    void onEvicted(long publishedNanos, long suspendedNanos) {
+        if (publishedNanos < evictedNanos) return;
+        evictedNanos = publishedNanos;
+        evictedSuspendedNanos = hasUnackedLocal() ? 0 : suspendedNanos;
+    }
+
+    /** Returns whether this node has published messages that no peer has acked. Only it can then report their loss. */
+    boolean hasUnackedLocal() {
+        return local && acked < highest;
+    }
+
+    /**
+     * Returns the end of the evicted range that starts at {@code first}; less than {@code first} if that message is
+     * retained.
+     */
+    long evictedUpTo(long first) {
+        Long next = retained.ceilingKey(first);
+        return next == null ? low : Math.min(low, next - 1);
+    }
+
+    /** Returns the end of the gapless prefix that arrived before {@code nanos}. Never decreases. */
+    long topBefore(long nanos) {
+        while (top < low) {
+            Map.Entry<Long, Retained> next = retained.higherEntry(top);
+            if (next == null || next.getKey() > low) top = low;
+            else if (next.getValue().receivedNanos > nanos) return next.getKey() - 1;
+            else top = next.getKey();
+        }
+        return top;
+    }
+
+    // ---- neighbours
+
+    /** The link to a neighbour, created on first use. */
+    Link link(Address neighbor) {
+        Link known = linkOrNull(neighbor);
+        if (known != null) return known;
+        Link link = new Link(neighbor);
+        links.add(link);
+        return link;
+    }
+
+    /** Returns the links to all these neighbors, creating missing ones. */
+    List<Link> links(Set<Address> neighbors) {
+        if (links.size() < neighbors.size()) for (Address neighbor : neighbors) link(neighbor);
+        return links;
+    }
+
+    @Nullable
+    Link linkOrNull(Address peer) {
+        for (int i = 0; i < links.size(); i++) if (links.get(i).peer.equals(peer)) return links.get(i);
+        return null;
+    }
+
+    boolean pushesTo(Address peer) {
+        Link link = linkOrNull(peer);
+        return link != null && link.child;
+    }
+
+    boolean hasLinks() {
+        return !links.isEmpty();
+    }
+
+    void removeLink(Address peer) {
+        links.remove(linkOrNull(peer));
+    }
+
+    /** Frees the memory of the tree; the next message builds it again. */
+    void clearTree() {
+        links.clear();
+        links.trimToSize();
+        parent = null;
+    }
+
+    /** The first message of {@code first..last} that the peer is not known to have; {@code last + 1} if there is none. */
+    long firstUnknown(Address peer, long first, long last) {
+        Link link = linkOrNull(peer);
+        if (link != null) first = link.firstUnknown(first);
+        for (Retained message; first <= last && (message = retained.get(first)) != null && message.isHeldBy(peer); ) first++;
+        return first;
+    }
+
+    /** Records that the peer has everything up to {@code sequence}. */
+    void onAck(Address peer, long sequence) {
+        acked = Math.max(acked, sequence);
+        Link link = linkOrNull(peer);
+        if (link != null) link.low = Math.max(link.low, sequence);
+    }
+
+    /** Records the range that the peer announced. */
+    void onAnnounced(Address peer, Available range) {
+        Link link = linkOrNull(peer);
+        if (link != null) link.announced = range;
+    }
+}

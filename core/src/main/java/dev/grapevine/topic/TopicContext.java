@@ -1,0 +1,250 @@
+package dev.grapevine.topic;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Event;
+import dev.grapevine.core.Timers;
+import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.wire.Fields;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * State shared by the components of {@link TopicProtocol}: settings, timers, logs, peers, and the time and effects of
+ * the current input.
+ */
+final class TopicContext {
+    private static final long MAX_DELAY_NANOS = 2_000_000_000L;
+    private static final int MAX_DELAY_MULTIPLE = 5; // hops of delay to allow for; beyond that, a message is requested too early
+    private static final long MIN_DELAY_WINDOW_NANOS = 10_000_000_000L;
+    private static final long RESUME_NANOS = 1_000_000_000L;
+    static final int WITNESSES = 3;
+    static final long SWEEP_NANOS = 1_000_000_000L; // shortest time between two sweeps
+    private static final int MAX_PACING_MULTIPLE = 4; // between two packets of a burst
+    private static final int MIN_WINDOW = 40; // more than a child may leave unacked
+
+    sealed interface Timer {
+        record Retry(Address peer) implements Timer {}
+
+        /** Remind a member of publishers with messages since then; repeats after {@code waitNanos}. */
+        record Remind(String member, long sinceNanos, long waitNanos) implements Timer {}
+    }
+
+    /** Identifies a message. As a timer, it fires when the message should be requested. */
+    record MessageId(long publisher, long sequence) implements Timer {}
+
+    /** The timers that exist once per node. */
+    enum Task implements Timer {
+        FLUSH_ACKS,
+        FLUSH_LAZY,
+        SWEEP,
+        DRAIN,
+        COMPARE
+    }
+
+    final String self;
+    final TopicSettings settings;
+final Topology topology;
+    final Timers<Timer> timers = new Timers<>();
+    final LinkedHashMap<Long, PublisherLog> logs = new LinkedHashMap<>(); // least recently used first
+    final Set<Address> neighbors = new LinkedHashSet<>();
+    final Map<Address, PeerLink> peers = new LinkedHashMap<>();
+    long nowNanos;
+    long generation; // of the messages that this node publishes from now on
+    int liveMembers = 1;
+    long evictedBeforeNanos = Long.MIN_VALUE / 2; // logs idle since before then may have been evicted
+    long joinedNanos = Long.MAX_VALUE; // when this node got its first neighbour
+    long outboxNanos = Long.MAX_VALUE; // when the next batch may be sent
+    List<Effect<TopicMessage>> effects = List.of();
+
+    // Cumulative counts.
+    long published;
+    long delivered;
+    long payloadsSent;
+    long payloadsReceived;
+    long controlSent;
+    long lost;
+
+    private final Fields sizer = Fields.sizer();
+    private long resumedNanos = Long.MIN_VALUE / 2;
+    private long pauseNanos;
+    private @Nullable ProtocolContext node;
+
+    TopicContext(String self, long generation, TopicSettings settings) {
+        this.self = self;
+        this.generation = Math.max(1, generation);
+        this.settings = settings;
+topology = Topology.of(self, settings);
+    }
+
+    void begin(ProtocolContext node, List<Effect<TopicMessage>> effects) {
+        this.node = node;
+        this.effects = effects;
+        nowNanos = node.nowNanos();
+    }
+
+    /** Records a pause of {@code nanos}. Messages handled in the next second may have been queued for all of it. */
+    void onResume(long nanos) {
+        resumedNanos = nowNanos;
+        pauseNanos = nanos;
+    }
+
+    /** Converts the age that a sender reports into a publication time on this node's clock. */
+    long publishedNanos(int ageMillis) {
+        return nowNanos - ageMillis * 1_000_000L - (nowNanos - resumedNanos < RESUME_NANOS ? pauseNanos : 0);
+    }
+
+    ProtocolContext node() {
+        if (node == null) throw new IllegalStateException("not handling an input");
+        return node;
+    }
+
+    /** Returns whether this process is the publisher. Earlier processes of this node count as remote. */
+    boolean isLocal(PublisherId publisher) {
+        return publisher.origin().equals(self) && publisher.generation() >= generation;
+    }
+
+    /** Returns how many members must lack a message before it is reported as lost. */
+    int witnesses() {
+        return Math.clamp(liveMembers - 1, 1, WITNESSES);
+    }
+
+    /** Sets a timer, or moves it if it is set for later. */
+    void setNoLater(Timer timer, long deadlineNanos) {
+        if (deadlineNanos < timers.deadlineNanos(timer)) timers.set(timer, deadlineNanos);
+    }
+
+    void setIfUnset(Timer timer, long deadlineNanos) {
+        if (!timers.isSet(timer)) timers.set(timer, deadlineNanos);
+    }
+
+    int ageMillis(long sinceNanos) {
+        return Math.clamp((nowNanos - sinceNanos) / 1_000_000, 0, Integer.MAX_VALUE);
+    }
+
+    PeerLink peer(Address address) {
+        PeerLink known = peers.get(address);
+        if (known != null) return known;
+        setNoLater(Task.SWEEP, nowNanos + SWEEP_NANOS); // the sweep removes the link unless the peer is a neighbor
+        PeerLink link = new PeerLink(address);
+        peers.put(address, link);
+        return link;
+    }
+
+    /** Returns the latest RTT to a neighbor; {@link Long#MAX_VALUE} if none is known. */
+    long rttNanos(Address peer) {
+        PeerLink link = peers.get(peer);
+        return link == null ? Long.MAX_VALUE : link.rttNanos;
+    }
+
+    // ---- effects
+
+    /**
+     * Sends a message over UDP if it fits, otherwise over TCP. Content transfers always use TCP, because a lost request
+     * would cost seconds. Other messages are batched until the next tick. A pushed payload is paced: it waits briefly
+     * if a packet has just gone to that peer, and up to four times as long in a burst. Anti-entropy messages are sent
+     * immediately, so that they share the packet of a probe's ack.
+     */
+    void send(Address to, TopicMessage message) {
+        int size = sizer.sizeOf(message);
+        boolean isPushed = message instanceof TopicMessage.Payload payload && !payload.requested();
+        if (message instanceof TopicMessage.Payload) payloadsSent++;
+        else controlSent++;
+        boolean isAntiEntropy = message instanceof TopicMessage.Compare || message instanceof TopicMessage.Watermarks;
+        if (isAntiEntropy || size > node().maxDatagramBytes() || message instanceof TopicMessage.Transfer) {
+            effects.add(new Effect.Send<>(to, message, !isAntiEntropy));
+            return;
+        }
+        PeerLink link = peer(to);
+        if (link.outboxBytes + size > node().maxDatagramBytes()) flush(link); // a full packet need not wait
+        if (link.outbox.isEmpty()) link.isBursting = isPushed && nowNanos < link.nextPacketNanos;
+        link.put(message, size);
+        if (!isPushed) link.nextPacketNanos = Math.min(link.nextPacketNanos, nowNanos);
+        outboxNanos = Math.min(outboxNanos, Math.max(nowNanos, link.nextPacketNanos));
+    }
+
+    /** Sends entries in messages of at most {@code batchSize} each. */
+    <T> void send(Address to, List<T> entries, int batchSize, Function<List<T>, TopicMessage> message) {
+        for (int i = 0; i < entries.size(); i += batchSize)
+            send(to, message.apply(entries.subList(i, Math.min(i + batchSize, entries.size()))));
+    }
+
+    private void flush(PeerLink link) {
+        for (TopicMessage message : link.outbox) effects.add(new Effect.Send<>(link.address, message));
+        link.outbox.clear();
+        link.outboxBytes = 0;
+        long shortest = settings.packetNanos() + delayNanos / 4;
+        link.pacingNanos = link.isBursting
+                ? Math.max(shortest, Math.min(2 * link.pacingNanos, MAX_PACING_MULTIPLE * settings.packetNanos()))
+                : shortest;
+        link.nextPacketNanos = nowNanos + link.pacingNanos;
+    }
+
+    /** Sends the batches that are due. */
+    void flush() {
+        if (nowNanos < outboxNanos) return;
+        outboxNanos = Long.MAX_VALUE;
+        for (PeerLink link : peers.values()) {
+            if (link.outbox.isEmpty()) continue;
+            if (nowNanos >= link.nextPacketNanos) flush(link);
+            else outboxNanos = Math.min(outboxNanos, link.nextPacketNanos);
+        }
+    }
+
+    void publish(Event event) {
+        effects.add(new Effect.Publish<>(event));
+    }
+
+    // ---- adaptive timeouts
+
+    /**
+     * The estimated 75th percentile of the delay beyond the configured RTT. All timeouts grow by it, so that a busy
+     * host does not cause spurious retransmissions.
+     */
+    private long delayNanos;
+
+    // The minimum delay in the current and the previous window, which is propagation rather than queueing delay.
+    private long minDelayNanos = MAX_DELAY_NANOS;
+    private long previousMinDelayNanos = MAX_DELAY_NANOS;
+    private long windowStartNanos = Long.MIN_VALUE;
+
+    /** Adds a delay sample: the time to an ack, or the lateness of a timer. */
+    void addDelaySample(long nanos) {
+        long extraNanos = Math.clamp(nanos - settings.ackNanos(), 0, MAX_DELAY_NANOS);
+        if (windowStartNanos == Long.MIN_VALUE || nowNanos - windowStartNanos > MIN_DELAY_WINDOW_NANOS) {
+            windowStartNanos = nowNanos;
+            previousMinDelayNanos = minDelayNanos;
+            minDelayNanos = MAX_DELAY_NANOS;
+        }
+        minDelayNanos = Math.min(minDelayNanos, extraNanos);
+        long step = (delayNanos + settings.ackNanos() / 8) / 16 + 1;
+        delayNanos = extraNanos > delayNanos
+                ? Math.min(extraNanos, delayNanos + 3 * step)
+                : Math.max(extraNanos, delayNanos - step);
+    }
+
+    /**
+     * Returns the congestion window, at most {@code max} messages. Delay above the minimum means queueing, and more
+     * messages would only queue longer (after TCP Vegas, Brakmo and Peterson 1995).
+     */
+    int congestionWindow(int max) {
+        long queued = Math.max(0, delayNanos - Math.min(minDelayNanos, previousMinDelayNanos));
+        return (int)
+                Math.max(Math.min(max, MIN_WINDOW), max * settings.ackNanos() / (settings.ackNanos() + queued));
+    }
+
+    /** Returns {@code nanos} plus the current delay. */
+    long withDelay(long nanos) {
+        return nanos + delayNanos;
+    }
+
+    /** Returns a timeout of {@code nanos}, extended by a multiple of the current delay. */
+    long adaptiveTimeout(long nanos) {
+        return nanos + delayNanos * Math.clamp(nanos / (2 * settings.ackNanos()), 1, MAX_DELAY_MULTIPLE);
+    }
+}
