@@ -27,26 +27,26 @@ final class AggregateCluster {
     }
 
     void contribute(int node, double value) {
-        net.ask(node, new AggregateCommand.Contribute(NAME, value)).result();
+        net.submit(node, new AggregateCommand.Contribute(NAME, value)).result();
     }
 
     /** The last result of each node that is up. */
     Map<Integer, AggregateResult> results() {
         Map<Integer, AggregateResult> results = new LinkedHashMap<>();
-        for (Published each : net.events())
-            if (net.isUp(each.node()) && each.event() instanceof AggregateCompleted(AggregateResult result))
-                results.put(each.node(), result);
+        for (Published published : net.events())
+            if (net.isUp(published.node()) && published.event() instanceof AggregateCompleted(AggregateResult result))
+                results.put(published.node(), result);
         return results;
     }
 
     /** The root mean square error of the nodes' estimates. */
-    double error(double truth, ToDoubleFunction<AggregateResult> estimate) {
+    double error(double expected, ToDoubleFunction<AggregateResult> estimate) {
         double squares = 0;
         for (int i = 0; i < net.size(); i++) {
             Aggregator.Aggregate aggregate = net.node(i).aggregates.get(NAME);
             if (aggregate == null) throw new AssertionError("a node without " + NAME);
-            double off = estimate.applyAsDouble(aggregate.result()) - truth;
-            squares += off * off;
+            double deviation = estimate.applyAsDouble(aggregate.result()) - expected;
+            squares += deviation * deviation;
         }
         return Math.sqrt(squares / net.size());
     }

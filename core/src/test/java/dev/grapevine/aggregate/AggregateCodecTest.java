@@ -38,8 +38,8 @@ class AggregateCodecTest {
         assertThat(read.mass().sum()).isEqualTo(offer.mass().sum());
         assertThat(read.mass().histogram().keys().length).isEqualTo(Histogram.MAX_BUCKETS);
         assertThat(read.sequence()).isEqualTo(300);
-        for (int cut = 0; cut < bytes.length; cut++) {
-            byte[] prefix = Arrays.copyOf(bytes, cut);
+        for (int length = 0; length < bytes.length; length++) {
+            byte[] prefix = Arrays.copyOf(bytes, length);
             assertThatThrownBy(() -> AggregateMessage.decode(ByteBuffer.wrap(prefix)))
                     .isInstanceOf(MalformedPacketException.class);
         }
@@ -47,7 +47,7 @@ class AggregateCodecTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void mangledBytesAreRefusedOrHarmless(long seed) {
+    void corruptBytesAreRejectedOrHarmless(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         AggregateMessage offer = offer(random);
         byte[][] messages = {
@@ -58,20 +58,20 @@ class AggregateCodecTest {
         ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, seed).net;
         net.add(5);
-        int understood = 0;
+        int decoded = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = messages[random.nextInt(3)].clone();
             for (int flips = 1 + random.nextInt(3); flips > 0; flips--)
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             try {
                 AggregateMessage message = AggregateMessage.decode(ByteBuffer.wrap(bytes));
-                understood++;
-                net.give(0, new Input.Received<>(net.address(random.nextInt(5)), message));
-            } catch (MalformedPacketException refused) {
-                assertThat(refused.reason()).isNotNull();
+                decoded++;
+                net.inject(0, new Input.Received<>(net.address(random.nextInt(5)), message));
+            } catch (MalformedPacketException e) {
+                assertThat(e.reason()).isNotNull();
             }
         }
-        assertThat(understood).isGreaterThan(500);
+        assertThat(decoded).isGreaterThan(500);
         assertThat(net.node(0).aggregates.keySet()).hasSizeLessThanOrEqualTo(Aggregator.MAX_NAMES);
     }
 

@@ -29,23 +29,23 @@ class AggregatorTest {
         return values;
     }
 
-    private static void areRight(AggregateCluster cluster, double[] values, double relative) {
+    private static void assertAccurate(AggregateCluster cluster, double[] values, double tolerance) {
         double sum = Arrays.stream(values).sum();
         double[] sorted = values.clone();
         Arrays.sort(sorted);
         int n = values.length;
         assertThat(cluster.results()).hasSize(n);
         for (AggregateResult result : cluster.results().values()) {
-            assertThat(result.nodes()).isCloseTo(n, within(n * relative));
-            assertThat(result.count()).isCloseTo(n, within(n * relative));
-            assertThat(result.sum()).isCloseTo(sum, within(sum * relative));
-            assertThat(result.mean()).isCloseTo(sum / n, within(sum / n * relative));
+            assertThat(result.nodes()).isCloseTo(n, within(n * tolerance));
+            assertThat(result.count()).isCloseTo(n, within(n * tolerance));
+            assertThat(result.sum()).isCloseTo(sum, within(sum * tolerance));
+            assertThat(result.mean()).isCloseTo(sum / n, within(sum / n * tolerance));
             assertThat(result.min()).isEqualTo(sorted[0]);
             assertThat(result.max()).isEqualTo(sorted[n - 1]);
-            for (double share : new double[] {0.1, 0.5, 0.9, 0.99}) {
-                double low = sorted[Math.max(0, (int) Math.ceil((share - 0.01) * n) - 1)];
-                double high = sorted[Math.min(n - 1, (int) Math.ceil((share + 0.01) * n) - 1)];
-                assertThat(result.distribution().quantile(share)).isBetween(low * 0.98, high * 1.021);
+            for (double q : new double[] {0.1, 0.5, 0.9, 0.99}) {
+                double low = sorted[Math.max(0, (int) Math.ceil((q - 0.01) * n) - 1)];
+                double high = sorted[Math.min(n - 1, (int) Math.ceil((q + 0.01) * n) - 1)];
+                assertThat(result.distribution().quantile(q)).isBetween(low * 0.98, high * 1.021);
             }
         }
     }
@@ -56,7 +56,7 @@ class AggregatorTest {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, loss, SECOND / 500, nodes);
         double[] values = values(cluster, nodes);
         cluster.net.runUntil(EPOCH + 2 * SECOND);
-        areRight(cluster, values, 2e-3);
+        assertAccurate(cluster, values, 2e-3);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -72,7 +72,7 @@ class AggregatorTest {
             cluster.add(left[70 + i]);
         }
         cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
-        areRight(cluster, left, 2e-3);
+        assertAccurate(cluster, left, 2e-3);
     }
 
     @Test
@@ -81,7 +81,7 @@ class AggregatorTest {
         double[] values = values(cluster, 20);
         cluster.net.runUntil(SECOND);
         for (int i = 0; i < 20; i++) cluster.contribute(i, values[i] += 100);
-        cluster.net.ask(7, new AggregateCommand.Withdraw(NAME));
+        cluster.net.submit(7, new AggregateCommand.Withdraw(NAME));
         cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
         double sum = Arrays.stream(values).sum() - values[7];
         for (AggregateResult result : cluster.results().values()) {
@@ -92,7 +92,7 @@ class AggregatorTest {
     }
 
     @Test
-    void aFirstValueCountsAtOnceWhileTheEpochIsYoung() {
+    void aFirstValueCountsImmediatelyEarlyInAnEpoch() {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.2, SECOND / 1000, 11);
         double[] values = values(cluster, 20);
         int late = cluster.net.add();
@@ -101,7 +101,7 @@ class AggregatorTest {
         all[late] = 50;
         cluster.contribute(late, all[late]);
         cluster.net.runUntil(EPOCH + 2 * SECOND);
-        areRight(cluster, all, 2e-3);
+        assertAccurate(cluster, all, 2e-3);
     }
 
     @Test
@@ -124,17 +124,17 @@ class AggregatorTest {
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, seed).net;
         net.add(10);
         for (int i = 0; i < 64; i++)
-            net.ask(i % 10, new AggregateCommand.Contribute("job-" + i, 1)).result();
+            net.submit(i % 10, new AggregateCommand.Contribute("job-" + i, 1)).result();
         net.run(2 * EPOCH);
-        assertThat(net.ask(9, new AggregateCommand.Contribute("load", 1)).refusal())
-                .contains("64 aggregates");
+        assertThat(net.submit(9, new AggregateCommand.Contribute("load", 1)).rejection())
+                .contains("the limit is 64 aggregates");
         for (int i = 0; i < 64; i++)
-            net.ask(i % 10, new AggregateCommand.Withdraw("job-" + i)).result();
+            net.submit(i % 10, new AggregateCommand.Withdraw("job-" + i)).result();
         net.run(4 * EPOCH);
         long messages = net.messages();
         net.run(10 * EPOCH);
         assertThat(net.messages()).isEqualTo(messages);
-        net.ask(9, new AggregateCommand.Contribute("load", 1)).result();
+        net.submit(9, new AggregateCommand.Contribute("load", 1)).result();
         net.run(3 * EPOCH);
         for (int i = 0; i < 10; i++) assertThat(net.node(i).aggregates.keySet()).containsExactly("load");
     }
@@ -152,7 +152,7 @@ class AggregatorTest {
     }
 
     @Test
-    void aRepeatedOfferMovesNothing() {
+    void aRetriedOfferIsIdempotent() {
         ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 1).net;
         net.add(2);
@@ -160,19 +160,19 @@ class AggregatorTest {
         Aggregator a = net.node(0);
         Aggregator b = net.node(1);
         List<Effect<AggregateMessage>> effects = new ArrayList<>();
-        a.handle(new Input.CommandReceived<>(1, new AggregateCommand.Contribute(NAME, 10)), net.moment(0), effects);
-        b.handle(new Input.CommandReceived<>(2, new AggregateCommand.Contribute(NAME, 20)), net.moment(1), effects);
+        a.handle(new Input.CommandReceived<>(1, new AggregateCommand.Contribute(NAME, 10)), net.context(0), effects);
+        b.handle(new Input.CommandReceived<>(2, new AggregateCommand.Contribute(NAME, 20)), net.context(1), effects);
         net.runUntil(Aggregator.CYCLE_NANOS);
         effects.clear();
-        a.handle(new Input.Tick<>(), net.moment(0), effects);
+        a.handle(new Input.Tick<>(), net.context(0), effects);
         AggregateMessage offer = sent(effects.getFirst());
         effects.clear();
-        for (int i = 0; i < 2; i++) b.handle(new Input.Received<>(net.address(0), offer), net.moment(1), effects);
+        for (int i = 0; i < 2; i++) b.handle(new Input.Received<>(net.address(0), offer), net.context(1), effects);
         assertThat(effects).hasSize(2);
         assertThat(effects.get(0)).isEqualTo(effects.get(1));
         assertThat(b.aggregates.get(NAME).mass.sum()).isEqualTo(15);
         AggregateMessage flow = sent(effects.getFirst());
-        for (int i = 0; i < 2; i++) a.handle(new Input.Received<>(net.address(1), flow), net.moment(0), effects);
+        for (int i = 0; i < 2; i++) a.handle(new Input.Received<>(net.address(1), flow), net.context(0), effects);
         assertThat(a.aggregates.get(NAME).mass.sum()).isEqualTo(15);
         assertThat(a.aggregates.get(NAME).mass.weight()
                         + b.aggregates.get(NAME).mass.weight())
@@ -189,10 +189,10 @@ class AggregatorTest {
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, 1).net;
         net.add();
         for (double bad : new double[] {Double.NaN, Double.POSITIVE_INFINITY})
-            assertThat(net.ask(0, new AggregateCommand.Contribute(NAME, bad)).refusal())
+            assertThat(net.submit(0, new AggregateCommand.Contribute(NAME, bad)).rejection())
                     .contains("finite");
         for (String bad : new String[] {"", "x".repeat(65)})
-            assertThat(net.ask(0, new AggregateCommand.Contribute(bad, 1)).refusal())
+            assertThat(net.submit(0, new AggregateCommand.Contribute(bad, 1)).rejection())
                     .contains("64");
         assertThat(net.node(0).aggregates.keySet()).isEmpty();
     }

@@ -86,10 +86,10 @@ class AveragingRateTest {
             double last = 0;
             for (int round = 1; round <= 50; round++) {
                 List<PushSum.Half> halves = new ArrayList<>();
-                for (PushSum node : all) halves.add(node.give());
+                for (PushSum node : all) halves.add(node.split());
                 for (int i = 0; i < nodes; i++) {
                     int to = random.nextInt(nodes - 1);
-                    all.get(to < i ? to : to + 1).take(halves.get(i));
+                    all.get(to < i ? to : to + 1).add(halves.get(i));
                 }
                 double error = 0;
                 for (PushSum node : all) error += (node.estimate() - mean) * (node.estimate() - mean);

@@ -1,9 +1,9 @@
 package dev.grapevine.aggregate;
 
 /**
- * Push-sum (Kempe, Dobra, Gehrke, FOCS 2003), for comparison only: a node keeps half of its mass and sends the other
- * half to a random peer. Its estimate of the mean is {@code sum / weight}. A lost message loses its mass. The exchanges
- * of {@link Aggregator} are answered, so they lose none and converge faster.
+ * Push-sum (Kempe, Dobra, Gehrke, FOCS 2003), as a baseline: a node keeps half of its mass and sends the other half to
+ * a random peer. Its estimate of the mean is {@code sum / weight}. A lost message loses its mass. {@link Aggregator}'s
+ * exchanges are acknowledged, so they conserve mass and converge faster.
  */
 public final class PushSum {
     private double sum;
@@ -23,14 +23,14 @@ public final class PushSum {
     public record Half(double sum, double weight) {}
 
     /** Removes half of the mass, to be sent to a peer. */
-    public Half give() {
+    public Half split() {
         sum /= 2;
         weight /= 2;
         return new Half(sum, weight);
     }
 
     /** Adds the half that a peer sent. */
-    public void take(Half half) {
+    public void add(Half half) {
         sum += half.sum();
         weight += half.weight();
     }

@@ -29,7 +29,7 @@ class VivaldiTest {
     }
 
     /** In each cycle, each node measures another random one. */
-    private static List<Vivaldi> simulate(int size, int cycles, long seed, ToDoubleBiFunction<Integer, Integer> truth) {
+    private static List<Vivaldi> simulate(int size, int cycles, long seed, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         RandomGenerator random = random(seed);
         List<Vivaldi> nodes = new ArrayList<>();
         for (int i = 0; i < size; i++) nodes.add(new Vivaldi(random(random.nextLong())));
@@ -37,34 +37,32 @@ class VivaldiTest {
             for (int i = 0; i < size; i++) {
                 int j = random.nextInt(size);
                 if (j == i) continue;
-                long rtt = (long) (truth.applyAsDouble(i, j) * 1e9);
+                long rtt = (long) (trueRtt.applyAsDouble(i, j) * 1e9);
                 nodes.get(i).update("n" + j, nodes.get(j).coordinate(), rtt);
             }
         return nodes;
     }
 
-    private static double[] errors(List<Vivaldi> nodes, ToDoubleBiFunction<Integer, Integer> truth) {
+    private static double[] errors(List<Vivaldi> nodes, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         double[] errors = new double[nodes.size() * (nodes.size() - 1) / 2];
         int count = 0;
         for (int i = 0; i < nodes.size(); i++)
             for (int j = i + 1; j < nodes.size(); j++) {
                 double estimate =
                         nodes.get(i).coordinate().distanceNanos(nodes.get(j).coordinate()) / 1e9;
-                double actual = truth.applyAsDouble(i, j);
+                double actual = trueRtt.applyAsDouble(i, j);
                 errors[count++] = Math.abs(estimate - actual) / actual;
             }
         Arrays.sort(errors);
         return errors;
     }
 
-    /**
-     * The reference's bounds are close to the result of its single seed. Here the median of seven runs must keep them.
-     */
-    private static void assertWithin(int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> truth) {
+    /** Checks the median of seven runs, because the reference's bounds are tight for its single seed. */
+    private static void assertWithin(int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         double[] means = new double[7];
         double[] maxima = new double[7];
         for (int run = 0; run < 7; run++) {
-            double[] errors = errors(simulate(size, CYCLES, run + 1, truth), truth);
+            double[] errors = errors(simulate(size, CYCLES, run + 1, trueRtt), trueRtt);
             means[run] = Arrays.stream(errors).average().orElseThrow();
             maxima[run] = errors[errors.length - 1];
         }
@@ -123,54 +121,54 @@ class VivaldiTest {
             y[i] = random.nextInt(4) * 20 * MS + random.nextGaussian() * 4 * MS;
             access[i] = (1 - Math.log(1 - random.nextDouble()) * 4) * MS;
         }
-        ToDoubleBiFunction<Integer, Integer> truth = (i, j) -> {
+        ToDoubleBiFunction<Integer, Integer> trueRtt = (i, j) -> {
             long pair = Math.min(i, j) * 4099L + Math.max(i, j);
             double detour = 1 + (random(pair).nextDouble() - 0.5) * 0.3;
             return (Math.hypot(x[i] - x[j], y[i] - y[j]) + access[i] + access[j]) * detour;
         };
-        List<Vivaldi> nodes = simulate(size, 200, 1, truth);
-        double[] errors = errors(nodes, truth);
+        List<Vivaldi> nodes = simulate(size, 200, 1, trueRtt);
+        double[] errors = errors(nodes, trueRtt);
         assertThat(errors[errors.length / 2]).isLessThan(0.11);
     }
 
     @Test
-    void aJoinerFindsItsPlaceWithTwentyProbes() {
-        ToDoubleBiFunction<Integer, Integer> truth = (i, j) -> 10 * MS * Math.hypot(i % 5 - j % 5, i / 5 - j / 5);
-        List<Vivaldi> nodes = simulate(24, CYCLES, 1, truth);
+    void aJoinerConvergesWithinTwentyProbes() {
+        ToDoubleBiFunction<Integer, Integer> trueRtt = (i, j) -> 10 * MS * Math.hypot(i % 5 - j % 5, i / 5 - j / 5);
+        List<Vivaldi> nodes = simulate(24, CYCLES, 1, trueRtt);
         Vivaldi joiner = new Vivaldi(random(9));
         for (int probe = 0; probe < 20; probe++) {
             int j = probe * 7 % 24;
-            joiner.update("n" + j, nodes.get(j).coordinate(), (long) (truth.applyAsDouble(24, j) * 1e9));
+            joiner.update("n" + j, nodes.get(j).coordinate(), (long) (trueRtt.applyAsDouble(24, j) * 1e9));
         }
         double[] errors = new double[24];
         for (int j = 0; j < 24; j++)
             errors[j] = Math.abs(
-                    joiner.coordinate().distanceNanos(nodes.get(j).coordinate()) / 1e9 / truth.applyAsDouble(24, j)
+                    joiner.coordinate().distanceNanos(nodes.get(j).coordinate()) / 1e9 / trueRtt.applyAsDouble(24, j)
                             - 1);
         Arrays.sort(errors);
         assertThat(errors[12]).isLessThan(0.25);
     }
 
     @Test
-    void aNodeEstimatesTheRoundTripBetweenAnyTwoMembersThatAnswer() {
+    void aNodeEstimatesTheRttBetweenAnyTwoResponsiveMembers() {
         ProtocolNet<CoordinateMessage, CoordinateCommand, CoordinateProtocol> net =
                 new ProtocolNet<>(CoordinateMessage::decode, (self, random) -> new CoordinateProtocol(random), 1);
         net.delay(20_000_000, 20_000_000);
         net.add(8);
         net.run(60_000_000_000L);
-        ProtocolNet.Reply reply = net.ask(0, new CoordinateCommand.RoundTrip("n5", "n6"));
+        ProtocolNet.Reply reply = net.submit(0, new CoordinateCommand.RoundTrip("n5", "n6"));
         net.run(100_000_000);
         assertThat((long) reply.result()).isBetween(20_000_000L, 60_000_000L);
-        Member relay = Objects.requireNonNull(net.moment(0).member("n5"));
-        Member target = Objects.requireNonNull(net.moment(0).member("n6"));
+        Member relay = Objects.requireNonNull(net.context(0).member("n5"));
+        Member target = Objects.requireNonNull(net.context(0).member("n6"));
         assertThat(net.node(0).detourNanos(relay, target)).isBetween(40_000_000L, 120_000_000L);
-        assertThat(net.ask(0, new CoordinateCommand.RoundTrip("n5", "n9")).refusal())
-                .isEqualTo("no live member is called n9");
-        net.suspend(net.add(), 60_000_000_000L);
+        assertThat(net.submit(0, new CoordinateCommand.RoundTrip("n5", "n9")).rejection())
+                .isEqualTo("unknown or failed member: n9");
+        net.pause(net.add(), 60_000_000_000L);
         net.run(1);
-        reply = net.ask(0, new CoordinateCommand.RoundTrip("n5", "n8"));
+        reply = net.submit(0, new CoordinateCommand.RoundTrip("n5", "n8"));
         net.run(4_000_000_000L);
-        assertThat(reply.refusal()).isEqualTo("n8 does not say where it is");
+        assertThat(reply.rejection()).isEqualTo("no coordinate received from n8");
     }
 
     @Test
@@ -183,8 +181,8 @@ class VivaldiTest {
         assertThat(CoordinateMessage.decode(bytes.flip())).isEqualTo(message);
         assertThat(CoordinateMessage.decode(ByteBuffer.allocate(0))).isEqualTo(new CoordinateMessage(null));
         for (int i = 1; i < bytes.capacity(); i++) {
-            ByteBuffer cut = bytes.duplicate().position(0).limit(i);
-            assertThatThrownBy(() -> CoordinateMessage.decode(cut)).isInstanceOf(MalformedPacketException.class);
+            ByteBuffer truncated = bytes.duplicate().position(0).limit(i);
+            assertThatThrownBy(() -> CoordinateMessage.decode(truncated)).isInstanceOf(MalformedPacketException.class);
         }
         bytes.putShort(6, Float.floatToFloat16(Float.NaN));
         assertThatThrownBy(() -> CoordinateMessage.decode(bytes.position(0)))

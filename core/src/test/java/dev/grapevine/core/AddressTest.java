@@ -27,14 +27,14 @@ class AddressTest {
         "::ffff:10.0.0.1, 10.0.0.1:9",
         "64:ff9b::192.0.2.33, [64:ff9b::c000:221]:9",
     })
-    void anAddressIsReadInAnyFormAndWrittenInOne(String text, String written) {
+    void anAddressIsParsedFromAnyFormAndFormattedCanonically(String text, String written) {
         Address address = Address.parse(text, 9);
         assertThat(address).hasToString(written);
         assertThat(Address.parse(written, 1)).isEqualTo(address);
         assertThat(Address.of(address.ip(), address.port())).isEqualTo(address);
     }
 
-    @ParameterizedTest(name = "\"{0}\" is no address")
+    @ParameterizedTest(name = "\"{0}\" is not an address")
     @ValueSource(
             strings = {
                 "",
@@ -61,7 +61,7 @@ class AddressTest {
                 "１.2.3.4",
                 "1:2:3:4:5:6:7:1.2.3.4"
             })
-    void whatIsNoLiteralAddressIsNull(String text) {
+    void aNonLiteralAddressParsesToNull(String text) {
         assertThat(Address.parse(text, 9)).isNull();
     }
 

@@ -22,20 +22,20 @@ class DeadlineHeapTest {
             model[i] = Long.MAX_VALUE;
         }
         for (int step = 0; step < 20_000; step++) {
-            int which = random.nextInt(model.length);
+            int index = random.nextInt(model.length);
             long at = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextInt(500);
             if (random.nextInt(8) == 0) {
-                heap.remove(alarms.get(which));
-                model[which] = Long.MAX_VALUE;
+                heap.remove(alarms.get(index));
+                model[index] = Long.MAX_VALUE;
             } else {
-                heap.set(alarms.get(which), at);
-                model[which] = at;
+                heap.set(alarms.get(index), at);
+                model[index] = at;
             }
             long first = Long.MAX_VALUE;
             int set = 0;
-            for (long each : model) {
-                first = Math.min(first, each);
-                if (each != Long.MAX_VALUE) set++;
+            for (long deadline : model) {
+                first = Math.min(first, deadline);
+                if (deadline != Long.MAX_VALUE) set++;
             }
             assertThat(heap.nextDeadlineNanos()).isEqualTo(first);
             assertThat(heap.size()).isEqualTo(set);

@@ -28,75 +28,74 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many nodes with a single {@link Protocol} in simulated time, for tests and studies. Messages travel as bytes.
- * Datagrams can be lost, repeated and reordered. Streams keep their order and break if the peer is unreachable. Every
- * run repeats exactly from its seed.
+ * Runs many nodes of a single {@link Protocol} in simulated time. Messages travel as bytes. Datagrams can be lost,
+ * duplicated and reordered. Streams preserve order and fail if the peer is unreachable. Runs are deterministic for a
+ * seed.
  *
- * <p>Membership is perfect but late: each node learns of a change within {@link #notice}, and a node behind a partition
- * counts as failed. Nodes {@link #probe} each other and compare digests, like real nodes.
+ * <p>Membership is accurate but delayed: each node learns of a change within {@link #detectionDelay}, and a node behind
+ * a partition counts as failed. Nodes {@link #probe} each other and compare digests, like real nodes.
  *
- * @param <P> the protocol's machine
+ * @param <P> the protocol
  */
 public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>> {
     /** Creates the machine for each start of a node. */
-    public interface Maker<P> {
-        /** @param self the node's name, address, and a generation that grows with each start */
-        P make(Member self, SplittableGenerator random);
+    public interface Factory<P> {
+        /** Creates the protocol; {@code self} has a generation that grows with each start. */
+        P create(Member self, SplittableGenerator random);
     }
 
     /** Observes a running net. */
     public interface Observer<M> {
-        /** A node sends a message, which may get lost. */
+        /** Called when a node sends a message, which may be lost. */
         default void sent(int from, int to, M message, int sizeBytes) {}
 
-        /** A node publishes an event. */
+        /** Called when a node publishes an event. */
         default void published(int node, Event event) {}
 
-        /** A node has handled an input and all its consequences. */
+        /** Called after a node has handled an input and performed its effects. */
         default void handled(int node) {}
     }
 
-    /** The answer to a command. */
+    /** The result of a command. */
     public static final class Reply {
         private @Nullable Object result;
-        private @Nullable String refusal;
+        private @Nullable String rejection;
 
-        /** Whether the command was answered or refused. */
+        /** Returns whether the command has completed or was rejected. */
         public boolean isDone() {
-            return result != null || refusal != null;
+            return result != null || rejection != null;
         }
 
-        /** The answer. */
         public Object result() {
-            if (result == null) throw new IllegalStateException(refusal == null ? "no answer yet" : refusal);
+            if (result == null) throw new IllegalStateException(rejection == null ? "not completed yet" : rejection);
             return result;
         }
 
-        /** The reason of a refusal; null if the command was not refused. */
-        public @Nullable String refusal() {
-            return refusal;
+        /** Returns why the command was rejected; null if it was not. */
+        public @Nullable String rejection() {
+            return rejection;
         }
     }
 
     /** An event that a node published. */
     public record Published(int node, long atNanos, Event event) {}
 
-    private sealed interface What {
-        record Tick() implements What {}
+    private sealed interface Action {
+        record Tick() implements Action {}
 
-        record Probe() implements What {}
+        record Probe() implements Action {}
 
-        record Notice() implements What {}
+        record MembershipUpdate() implements Action {}
 
-        record Broken(int peer) implements What {}
+        record StreamFailure(int peer) implements Action {}
 
-        /** @param stream number of the pair's stream that carries it in order; -1 for a datagram */
-        record Arrival(int from, byte[] bytes, int stream) implements What {}
+        /** A message in flight; {@code stream} numbers the pair's connections, and is -1 for a datagram. */
+        record Arrival(int from, byte[] bytes, int stream) implements Action {}
     }
 
-    private record Entry(long atNanos, long order, int node, int life, What what) implements Comparable<Entry> {
+    private record Scheduled(long atNanos, long order, int node, int generation, Action action) implements Comparable<Scheduled> {
         @Override
-        public int compareTo(Entry other) {
+        public int compareTo(Scheduled other) {
             int byTime = Long.compare(atNanos, other.atNanos);
             return byTime == 0 ? Long.compare(order, other.order) : byTime;
         }
@@ -111,30 +110,30 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         int group;
         long tickNanos = Long.MAX_VALUE;
         long noticeNanos = Long.MIN_VALUE;
-        long suspendedUntilNanos;
-        long sleptNanos; // how far its own clock is behind
+        long pausedUntilNanos;
+        long suspendedNanos; // how far its monotonic clock is behind
         int live = 1;
-        long driftMillis;
+        long skewMillis;
         WallClock clock = new WallClock();
         List<Member> members = List.of(); // as this node knows them, by index
-        MemberSnapshot roster = MemberSnapshot.EMPTY;
-        boolean rosterStale = true;
+        MemberSnapshot snapshot = MemberSnapshot.EMPTY;
+        boolean snapshotStale = true;
 
         Node(int index, Member self, SplittableGenerator random) {
             this.index = index;
             this.self = self;
             this.random = random;
-            machine = maker.make(self, random.split());
+            machine = factory.create(self, random.split());
         }
 
         @Override
         public long nowNanos() {
-            return nowNanos - sleptNanos;
+            return nowNanos - suspendedNanos;
         }
 
         @Override
         public long epochMillis() {
-            return nowNanos / 1_000_000 + driftMillis;
+            return nowNanos / 1_000_000 + skewMillis;
         }
 
         @Override
@@ -155,20 +154,20 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
         @Override
         public List<Address> samplePeers(int count) {
-            List<Address> drawn = new ArrayList<>();
-            for (int draws = 0; drawn.size() < count && draws < 64 * count && members.size() > 1; draws++) {
+            List<Address> sampled = new ArrayList<>();
+            for (int attempts = 0; sampled.size() < count && attempts < 64 * count && members.size() > 1; attempts++) {
                 Member member = members.get(random.nextInt(members.size()));
-                if (member.isLive() && !member.name().equals(self.name()) && !drawn.contains(member.address()))
-                    drawn.add(member.address());
+                if (member.isLive() && !member.name().equals(self.name()) && !sampled.contains(member.address()))
+                    sampled.add(member.address());
             }
-            return drawn;
+            return sampled;
         }
 
         @Override
         public MemberSnapshot snapshot() {
-            if (rosterStale) roster = MemberSnapshot.of(members, self.name());
-            rosterStale = false;
-            return roster;
+            if (snapshotStale) snapshot = MemberSnapshot.of(members, self.name());
+            snapshotStale = false;
+            return snapshot;
         }
 
         @Override
@@ -185,24 +184,24 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private static final int DATAGRAM_BYTES = 1_200;
 
     private final Function<ByteBuffer, M> decoder;
-    private final Maker<P> maker;
+    private final Factory<P> factory;
     private final SplittableGenerator random;
     private final List<Node> nodes = new ArrayList<>();
     private final Map<String, Integer> byName = new HashMap<>(); // looked up, never iterated
-    private final Map<Integer, List<Member>> truths = new HashMap<>(); // by group; likewise
+    private final Map<Integer, List<Member>> groupViews = new HashMap<>(); // by group; likewise
     private final Map<Long, Long> streamFreeNanos = new HashMap<>(); // by pair; likewise
-    private final Map<Long, Integer> streamsBroken = new HashMap<>(); // by pair; likewise
+    private final Map<Long, Integer> streamFailures = new HashMap<>(); // by pair; likewise
     private final Map<Long, Reply> replies = new HashMap<>(); // likewise
-    private final PriorityQueue<Entry> agenda = new PriorityQueue<>();
+    private final PriorityQueue<Scheduled> queue = new PriorityQueue<>();
     private final List<Published> events = new ArrayList<>();
     private Observer<M> observer = new Observer<>() {};
-    private BiPredicate<Integer, Integer> passes = (from, to) -> true;
+    private BiPredicate<Integer, Integer> packetFilter = (from, to) -> true;
     private double loss;
     private double duplicates;
-    private long leastNanos = 200_000;
-    private long mostNanos = 5_000_000;
+    private long minDelayNanos = 200_000;
+    private long maxDelayNanos = 5_000_000;
     private long noticeNanos;
-    private boolean tellsChanges = true;
+    private boolean reportsChanges = true;
     private long probeNanos = 1_000_000_000L;
     private long nowNanos;
     private long order;
@@ -211,44 +210,46 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private long bytes;
 
     /** @param decoder reads the bytes of one message */
-    public ProtocolNet(Function<ByteBuffer, M> decoder, Maker<P> maker, long seed) {
+    public ProtocolNet(Function<ByteBuffer, M> decoder, Factory<P> factory, long seed) {
         this.decoder = decoder;
-        this.maker = maker;
+        this.factory = factory;
         random = (SplittableGenerator)
                 RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
     }
 
     // ---- the network
 
-    /** Datagrams from the first node to the second are lost unless this predicate holds. */
-    public void passes(BiPredicate<Integer, Integer> passes) {
-        this.passes = passes;
+    /** Drops the datagrams for which this predicate over sender and receiver is false. */
+    public void packetFilter(BiPredicate<Integer, Integer> packetFilter) {
+        this.packetFilter = packetFilter;
     }
 
-    /** Sets the share of datagrams that are lost. */
-    public void loss(double share) {
-        loss = share;
+    /** Sets the packet loss rate. */
+    public void loss(double rate) {
+        loss = rate;
     }
 
-    /** Sets the share of datagrams that arrive twice. */
-    public void duplicates(double share) {
-        duplicates = share;
+    /** Sets the packet duplication rate. */
+    public void duplicates(double rate) {
+        duplicates = rate;
     }
 
     /** Sets the shortest and longest delay of a message; 0.2 to 5 ms by default. */
-    public void delay(long leastNanos, long mostNanos) {
-        this.leastNanos = leastNanos;
-        this.mostNanos = mostNanos;
+    public void delay(long minDelayNanos, long maxDelayNanos) {
+        this.minDelayNanos = minDelayNanos;
+        this.maxDelayNanos = maxDelayNanos;
     }
 
     /** Sets the time within which each node learns of a change; 0 by default. */
-    public void notice(long nanos) {
+    public void detectionDelay(long nanos) {
         noticeNanos = nanos;
     }
 
-    /** Whether nodes get an input for each change of a member, which is the default. Large nets are faster without. */
+    /**
+     * Sets whether nodes get an input for each member change, which is the default. Large networks are faster without.
+     */
     public void reportChanges(boolean reports) {
-        tellsChanges = reports;
+        reportsChanges = reports;
     }
 
     /** Sets the time between probes; a second by default. After 0 there are no more probes. */
@@ -292,31 +293,31 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         Member before = node.self;
         node.self = new Member(
                 before.name(), before.generation() + 1, 0, Status.ALIVE, before.address(), before.tags(), 1, 1);
-        node.machine = maker.make(node.self, node.random.split());
+        node.machine = factory.create(node.self, node.random.split());
         node.clock = new WallClock();
         node.up = true;
         node.members = List.of();
-        node.rosterStale = true;
+        node.snapshotStale = true;
         node.tickNanos = Long.MAX_VALUE;
         started(node);
     }
 
     private void started(Node node) {
         node.clock.update(node.epochMillis(), node.nowNanos());
-        if (probeNanos > 0) plan(nowNanos + 1 + node.random.nextLong(probeNanos), node, new What.Probe());
+        if (probeNanos > 0) schedule(nowNanos + 1 + node.random.nextLong(probeNanos), node, new Action.Probe());
         membershipChanged();
-        settle(node);
+        scheduleTick(node);
     }
 
-    /** Stops a node's input for a while, as if its process were stopped. Messages wait for it. */
+    /** Pauses a node's process, like SIGSTOP. Its messages are queued. */
+    public void pause(int node, long nanos) {
+        nodes.get(node).pausedUntilNanos = nowNanos + nanos;
+    }
+
+    /** Suspends a node's host. Its monotonic clock stops but the wall clock does not, and messages are lost. */
     public void suspend(int node, long nanos) {
-        nodes.get(node).suspendedUntilNanos = nowNanos + nanos;
-    }
-
-    /** Suspends a node's machine. Its own clock stops but the wall clock does not, and messages are lost. */
-    public void sleep(int node, long nanos) {
-        suspend(node, nanos);
-        nodes.get(node).sleptNanos += nanos;
+        pause(node, nanos);
+        nodes.get(node).suspendedNanos += nanos;
     }
 
     /** Moves node {@code i} to group {@code groups[i % groups.length]}. No message passes between groups. */
@@ -332,12 +333,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     /** Breaks the stream from one node to another, with the loss of all messages on it. */
     public void breakStream(int from, int to) {
-        streamsBroken.merge(pair(from, to), 1, Integer::sum);
-        plan(nowNanos, nodes.get(from), new What.Broken(to));
+        streamFailures.merge(pair(from, to), 1, Integer::sum);
+        schedule(nowNanos, nodes.get(from), new Action.StreamFailure(to));
     }
 
-    private int streamsBroken(int from, int to) {
-        return streamsBroken.getOrDefault(pair(from, to), 0);
+    private int streamFailures(int from, int to) {
+        return streamFailures.getOrDefault(pair(from, to), 0);
     }
 
     private static long pair(int from, int to) {
@@ -368,23 +369,23 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         membershipChanged();
     }
 
-    /** Sets a node's wall clock; 0 is right. */
-    public void drift(int node, long millis) {
-        nodes.get(node).driftMillis = millis;
+    /** Sets the skew of a node's wall clock. */
+    public void skewClock(int node, long millis) {
+        nodes.get(node).skewMillis = millis;
     }
 
     private void membershipChanged() {
-        truths.clear();
+        groupViews.clear();
         for (Node node : nodes) {
             long at = nowNanos + (noticeNanos == 0 ? 0 : random.nextLong(noticeNanos + 1));
             if (at == node.noticeNanos) continue;
             node.noticeNanos = at;
-            plan(at, node, new What.Notice());
+            schedule(at, node, new Action.MembershipUpdate());
         }
     }
 
-    private List<Member> truth(int group) {
-        return truths.computeIfAbsent(group, ignored -> {
+    private List<Member> groupView(int group) {
+        return groupViews.computeIfAbsent(group, ignored -> {
             List<Member> members = new ArrayList<>(nodes.size());
             for (Node node : nodes) {
                 boolean reached = node.up && node.group == group;
@@ -394,15 +395,15 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         });
     }
 
-    private void notice(Node node) {
+    private void updateMembership(Node node) {
         node.noticeNanos = Long.MIN_VALUE;
         List<Member> before = node.members;
-        List<Member> now = truth(node.group);
+        List<Member> now = groupView(node.group);
         node.members = now;
-        node.rosterStale = true;
+        node.snapshotStale = true;
         node.live = 0;
         for (Member member : now) if (member.isLive()) node.live++;
-        for (int i = 0; tellsChanges && i < now.size(); i++) {
+        for (int i = 0; reportsChanges && i < now.size(); i++) {
             Member old = i < before.size() ? before.get(i) : null;
             Member member = now.get(i);
             if (!member.equals(old)) handle(node, new Input.MembershipChanged<>(change(old, member)));
@@ -421,15 +422,15 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     // ---- the application
 
     /** Passes a command to a node. */
-    public Reply ask(int node, C command) {
+    public Reply submit(int node, C command) {
         Reply reply = new Reply();
         long id = ++lastCommand;
         replies.put(id, reply);
         try {
-            give(node, new Input.CommandReceived<>(id, command));
-        } catch (IllegalArgumentException refused) {
+            inject(node, new Input.CommandReceived<>(id, command));
+        } catch (IllegalArgumentException e) {
             replies.remove(id);
-            reply.refusal = String.valueOf(refused.getMessage());
+            reply.rejection = String.valueOf(e.getMessage());
         }
         return reply;
     }
@@ -441,74 +442,74 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     // ---- time
 
-    /** Lets {@code nanos} pass. */
+    /** Advances time by {@code nanos}. */
     public void run(long nanos) {
         runUntil(nowNanos + nanos);
     }
 
-    /** Lets time pass until {@code untilNanos}. */
+    /** Advances time to {@code untilNanos}. */
     public void runUntil(long untilNanos) {
-        for (Entry next; (next = agenda.peek()) != null && next.atNanos() <= untilNanos; ) {
-            agenda.remove();
+        for (Scheduled next; (next = queue.peek()) != null && next.atNanos() <= untilNanos; ) {
+            queue.remove();
             nowNanos = next.atNanos();
-            happen(next);
+            dispatch(next);
         }
         nowNanos = Math.max(nowNanos, untilNanos);
     }
 
-    /** Lets time pass until the condition holds, at most {@code mostNanos}. Returns whether it holds. */
-    public boolean runUntil(BooleanSupplier condition, long mostNanos) {
-        long end = nowNanos + mostNanos;
+    /** Advances time until the condition holds, by at most {@code timeoutNanos}. Returns whether it holds. */
+    public boolean runUntil(BooleanSupplier condition, long timeoutNanos) {
+        long end = nowNanos + timeoutNanos;
         while (!condition.getAsBoolean()) {
-            Entry next = agenda.peek();
+            Scheduled next = queue.peek();
             if (next == null || next.atNanos() > end) return false;
             runUntil(next.atNanos());
         }
         return true;
     }
 
-    private void happen(Entry entry) {
+    private void dispatch(Scheduled entry) {
         Node node = nodes.get(entry.node());
-        if (entry.what() instanceof What.Arrival(int from, byte[] bytes, int stream)
+        if (entry.action() instanceof Action.Arrival(int from, byte[] bytes, int stream)
                 && stream >= 0
                 && (!node.up || nodes.get(from).group != node.group)) breakStream(from, node.index);
         if (!node.up) return;
-        if (nowNanos < node.suspendedUntilNanos) {
-            if (node.sleptNanos > 0 && entry.what() instanceof What.Arrival) return;
-            plan(node.suspendedUntilNanos, node, entry.life(), entry.what());
+        if (nowNanos < node.pausedUntilNanos) {
+            if (node.suspendedNanos > 0 && entry.action() instanceof Action.Arrival) return;
+            schedule(node.pausedUntilNanos, node, entry.generation(), entry.action());
             return;
         }
-        boolean sameLife = entry.life() == node.self.generation();
-        switch (entry.what()) {
-            case What.Tick() -> {
-                if (!sameLife || node.tickNanos > nowNanos) return;
+        boolean sameGeneration = entry.generation() == node.self.generation();
+        switch (entry.action()) {
+            case Action.Tick() -> {
+                if (!sameGeneration || node.tickNanos > nowNanos) return;
                 node.tickNanos = Long.MAX_VALUE;
                 handle(node, new Input.Tick<>());
             }
-            case What.Probe() -> {
-                if (!sameLife || probeNanos == 0) return;
-                plan(nowNanos + probeNanos, node, new What.Probe());
+            case Action.Probe() -> {
+                if (!sameGeneration || probeNanos == 0) return;
+                schedule(nowNanos + probeNanos, node, new Action.Probe());
                 probe(node);
             }
-            case What.Notice() -> notice(node);
-            case What.Broken(int peer) -> {
-                if (sameLife) handle(node, new Input.StreamFailed<>(address(peer)));
+            case Action.MembershipUpdate() -> updateMembership(node);
+            case Action.StreamFailure(int peer) -> {
+                if (sameGeneration) handle(node, new Input.StreamFailed<>(address(peer)));
             }
-            case What.Arrival(int from, byte[] encoded, int stream) -> {
-                if (nodes.get(from).group == node.group && (stream < 0 || stream == streamsBroken(from, node.index)))
+            case Action.Arrival(int from, byte[] encoded, int stream) -> {
+                if (nodes.get(from).group == node.group && (stream < 0 || stream == streamFailures(from, node.index)))
                     handle(node, new Input.Received<>(address(from), decoder.apply(ByteBuffer.wrap(encoded))));
             }
         }
     }
 
     private void probe(Node node) {
-        List<Address> drawn = node.samplePeers(1);
-        if (drawn.isEmpty()) return;
-        Node peer = nodes.get(index(drawn.getFirst()));
+        List<Address> sampled = node.samplePeers(1);
+        if (sampled.isEmpty()) return;
+        Node peer = nodes.get(index(sampled.getFirst()));
         if (!peer.up || peer.group != node.group) return;
         if (node.machine instanceof TopicProtocol || node.machine instanceof CoordinateProtocol) {
             handle(node, new Input.BeforeProbe<>(peer.self.address()));
-            long roundTripNanos = 2 * (leastNanos + random.nextLong(mostNanos - leastNanos + 1));
+            long roundTripNanos = 2 * (minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1));
             handle(node, new Input.RttMeasured<>(peer.self, roundTripNanos));
         }
         if (node.machine.digest(node.nowNanos()) == peer.machine.digest(peer.nowNanos())) return;
@@ -517,27 +518,27 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     /** Passes any input to a node. */
-    public void give(int node, Input<M, C> input) {
+    public void inject(int node, Input<M, C> input) {
         handle(nodes.get(node), input);
     }
 
     private void handle(Node node, Input<M, C> input) {
-        long sleptNanos = node.clock.update(node.epochMillis(), node.nowNanos());
-        if (sleptNanos != 0) handle(node, new Input.ClockJumped<>(sleptNanos));
+        long suspendedNanos = node.clock.update(node.epochMillis(), node.nowNanos());
+        if (suspendedNanos != 0) handle(node, new Input.ClockJumped<>(suspendedNanos));
         List<Effect<M>> effects = new ArrayList<>();
         node.machine.handle(input, node, effects);
         for (Effect<M> effect : effects) perform(node, effect);
-        settle(node);
+        scheduleTick(node);
         observer.handled(node.index);
     }
 
-    private void settle(Node node) {
+    private void scheduleTick(Node node) {
         long deadline = node.machine.nextDeadlineNanos();
         if (deadline == Long.MAX_VALUE) return;
-        long next = Math.max(nowNanos, deadline + node.sleptNanos);
+        long next = Math.max(nowNanos, deadline + node.suspendedNanos);
         if (next >= node.tickNanos) return;
         node.tickNanos = next;
-        plan(next, node, new What.Tick());
+        schedule(next, node, new Action.Tick());
     }
 
     private void perform(Node node, Effect<M> effect) {
@@ -552,13 +553,13 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
                 observer.published(node.index, event);
             }
             case Effect.Complete<M>(long id, Object result) -> reply(id).result = result;
-            case Effect.Reject<M>(long id, String reason) -> reply(id).refusal = reason;
+            case Effect.Reject<M>(long id, String reason) -> reply(id).rejection = reason;
         }
     }
 
     private Reply reply(long id) {
         Reply reply = replies.remove(id);
-        if (reply == null) throw new IllegalStateException("command " + id + " was answered twice, or never given");
+        if (reply == null) throw new IllegalStateException("command " + id + " is unknown or was completed twice");
         return reply;
     }
 
@@ -571,41 +572,41 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         observer.sent(from.index, to, message, encoded.capacity());
         if (to < 0 || to >= nodes.size()) return;
         Node peer = nodes.get(to);
-        long at = nowNanos + leastNanos + random.nextLong(mostNanos - leastNanos + 1);
-        What arrival = new What.Arrival(from.index, encoded.array(), byStream ? streamsBroken(from.index, to) : -1);
+        long at = nowNanos + minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
+        Action arrival = new Action.Arrival(from.index, encoded.array(), byStream ? streamFailures(from.index, to) : -1);
         if (byStream) {
             if (!peer.up || peer.group != from.group) {
-                plan(at, from, new What.Broken(to));
+                schedule(at, from, new Action.StreamFailure(to));
                 return;
             }
             long pair = pair(from.index, to);
             at = Math.max(at, streamFreeNanos.getOrDefault(pair, 0L) + 1);
             streamFreeNanos.put(pair, at);
-            plan(at, peer, arrival);
+            schedule(at, peer, arrival);
             return;
         }
-        if (!passes.test(from.index, to) || loss > 0 && random.nextDouble() < loss) return;
-        plan(at, peer, arrival);
-        if (duplicates > 0 && random.nextDouble() < duplicates) plan(at + mostNanos, peer, arrival);
+        if (!packetFilter.test(from.index, to) || loss > 0 && random.nextDouble() < loss) return;
+        schedule(at, peer, arrival);
+        if (duplicates > 0 && random.nextDouble() < duplicates) schedule(at + maxDelayNanos, peer, arrival);
     }
 
-    private void plan(long atNanos, Node node, What what) {
-        plan(atNanos, node, node.self.generation(), what);
+    private void schedule(long atNanos, Node node, Action action) {
+        schedule(atNanos, node, node.self.generation(), action);
     }
 
-    private void plan(long atNanos, Node node, long life, What what) {
-        agenda.add(new Entry(atNanos, order++, node.index, (int) life, what));
+    private void schedule(long atNanos, Node node, long generation, Action action) {
+        queue.add(new Scheduled(atNanos, order++, node.index, (int) generation, action));
     }
 
-    // ---- reading
+    // ---- accessors
 
     /** The machine of a node. */
     public P node(int node) {
         return nodes.get(node).machine;
     }
 
-    /** A node's present view of its surroundings. */
-    public ProtocolContext moment(int node) {
+    /** Returns a node's protocol context. */
+    public ProtocolContext context(int node) {
         return nodes.get(node);
     }
 

@@ -38,14 +38,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class EntryCodecTest {
-    enum Colour {
+    enum Color {
         RED
     }
 
-    record Part(long number, Colour colour) {}
+    record Part(long number, Color color) {}
 
     record Everything(
-            boolean truth,
+            boolean flag,
             int small,
             Integer boxed,
             short shorter,
@@ -59,7 +59,7 @@ class EntryCodecTest {
             List<Part> list,
             Map<String, Long> map,
             Set<String> set,
-            Colour colour,
+            Color color,
             Address address,
             Tags tags,
             Duration duration,
@@ -69,18 +69,18 @@ class EntryCodecTest {
             implements Command {
         Everything with(byte[] bytes, long[] numbers) {
             return new Everything(
-                    truth, small, boxed, shorter, single, letter, half, quarter, text, bytes, numbers, list, map, set,
-                    colour, address, tags, duration, missing, part, command);
+                    flag, small, boxed, shorter, single, letter, half, quarter, text, bytes, numbers, list, map, set,
+                    color, address, tags, duration, missing, part, command);
         }
     }
 
     record Keyed(@Secret byte[] key) implements Command {}
 
-    record Hidden(Object what) implements Command {}
+    record Hidden(Object value) implements Command {}
 
     private static final Address V4 = Address.loopback(7946);
     private static final Address V6 = Address.of(new byte[] {32, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}, 9);
-    private static final Effects NOTHING = new Effects();
+    private static final Effects NO_EFFECTS = new Effects();
 
     private static Everything everything() {
         return new Everything(
@@ -95,15 +95,15 @@ class EntryCodecTest {
                 "gräpe 🍇",
                 new byte[] {1, 2},
                 new long[] {3, Long.MIN_VALUE},
-                List.of(new Part(1, Colour.RED)),
+                List.of(new Part(1, Color.RED)),
                 Map.of("a", 1L, "b", 2L, "c", 3L),
                 Set.of("x", "y", "z"),
-                Colour.RED,
+                Color.RED,
                 V6,
                 Tags.of(Map.of("role", "db")),
                 Duration.ofMillis(-5),
                 null,
-                new Part(Long.MAX_VALUE, Colour.RED),
+                new Part(Long.MAX_VALUE, Color.RED),
                 new MemberCommand.Leave());
     }
 
@@ -131,7 +131,7 @@ class EntryCodecTest {
         EntryEncoder encoder = new EntryEncoder();
         for (int i = 0; i < inputs.size(); i++) {
             encoder.input(inputs.get(i), i * 1_000L);
-            write(encoder.result(NOTHING, i - 3, i == 5 ? new IllegalStateException() : null), bytes);
+            write(encoder.result(NO_EFFECTS, i - 3, i == 5 ? new IllegalStateException() : null), bytes);
         }
         write(encoder.gap(17), bytes);
         write(encoder.end(31), bytes);
@@ -149,7 +149,7 @@ class EntryCodecTest {
         return entries;
     }
 
-    private static Command again(Command command, KeyFinder keys) {
+    private static Command roundTrip(Command command, KeyFinder keys) {
         Fields sink = Fields.growingWriter();
         new ValueWriter().write(command, sink);
         return new ValueReader(keys).read(sink.asByteBuffer(), Command.class);
@@ -175,8 +175,8 @@ class EntryCodecTest {
     @Test
     void membershipEventsAreRecordedInFullBesideTheHash() {
         Member member = new Member("b", 7, 1, Status.FAILED, V4, Tags.NONE, 1, 1);
-        Evidence why = new Evidence(5, Status.FAILED, 1, "c", List.of("d"), List.of(), 0, V6, 2, "nobody reached it");
-        var failed = new MembershipEvent.MemberChanged(MembershipEvent.Kind.FAILED, member, null, why);
+        Evidence evidence = new Evidence(5, Status.FAILED, 1, "c", List.of("d"), List.of(), 0, V6, 2, "unreachable");
+        var failed = new MembershipEvent.MemberChanged(MembershipEvent.Kind.FAILED, member, null, evidence);
         var rejoined = new MembershipEvent.Rejoined(V4, 9);
         Effects effects = new Effects();
         effects.add(new Effect.Publish(failed));
@@ -204,22 +204,22 @@ class EntryCodecTest {
 
     @Test
     void aCommandOfPlainValuesCanBeRecorded() {
-        Everything was = everything();
-        Everything is = (Everything) again(was, KeyFinder.NONE);
-        assertThat(is.bytes()).isEqualTo(was.bytes());
-        assertThat(is.numbers()).isEqualTo(was.numbers());
-        assertThat(is.with(was.bytes(), was.numbers())).isEqualTo(was); // arrays only equal themselves
+        Everything original = everything();
+        Everything decoded = (Everything) roundTrip(original, KeyFinder.NONE);
+        assertThat(decoded.bytes()).isEqualTo(original.bytes());
+        assertThat(decoded.numbers()).isEqualTo(original.numbers());
+        assertThat(decoded.with(original.bytes(), original.numbers())).isEqualTo(original); // arrays only equal themselves
     }
 
     @Test
     void equalValuesHaveEqualBytesForAnyOrderOfTheirMaps() {
-        Fields one = Fields.growingWriter();
+        Fields first = Fields.growingWriter();
         Fields other = Fields.growingWriter();
-        new ValueWriter().write(Map.of("a", 1, "b", 2, "c", 3, "d", 4), one);
+        new ValueWriter().write(Map.of("a", 1, "b", 2, "c", 3, "d", 4), first);
         Map<String, Integer> backwards = new java.util.HashMap<>(2);
         for (String key : List.of("d", "c", "b", "a")) backwards.put(key, key.charAt(0) - 'a' + 1);
         new ValueWriter().write(backwards, other);
-        assertThat(one.toByteArray()).isEqualTo(other.toByteArray());
+        assertThat(first.toByteArray()).isEqualTo(other.toByteArray());
     }
 
     @Test
@@ -230,18 +230,18 @@ class EntryCodecTest {
         new ValueWriter().write(new Keyed(key), sink);
         assertThat(sink.position()).isLessThan(100);
         KeyFinder keys = KeyFinder.among(List.of(new byte[32], key));
-        assertThat(((Keyed) again(new Keyed(key), keys)).key()).isEqualTo(key);
-        assertThatThrownBy(() -> again(new Keyed(key), KeyFinder.NONE))
+        assertThat(((Keyed) roundTrip(new Keyed(key), keys)).key()).isEqualTo(key);
+        assertThatThrownBy(() -> roundTrip(new Keyed(key), KeyFinder.NONE))
                 .isInstanceOf(MissingKeyException.class)
                 .hasMessageContaining(Long.toHexString(KeyRing.fingerprint(key)));
-        assertThat(((Keyed) again(new Keyed(new byte[3]), KeyFinder.NONE)).key())
+        assertThat(((Keyed) roundTrip(new Keyed(new byte[3]), KeyFinder.NONE)).key())
                 .hasSize(3);
     }
 
     @Test
     void theSettingsOfANodeAreReadAsWritten() {
         byte[] key = new byte[32];
-        NodeSettings was = new NodeSettings(
+        NodeSettings original = new NodeSettings(
                 "cluster",
                 "name",
                 5,
@@ -253,14 +253,14 @@ class EntryCodecTest {
                 new RumorSettings(5, 2, GossipMode.PULL, true),
                 List.of(V6),
                 ProtocolSettings.DEFAULT);
-        Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(was));
-        NodeSettings is = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
-        assertThat(is.keys().fingerprints()).isEqualTo(was.keys().fingerprints());
-        assertThat(is.membership()).isEqualTo(was.membership());
-        assertThat(is.rumors()).isEqualTo(was.rumors());
-        assertThat(is.tags()).isEqualTo(was.tags());
-        assertThat(is.knownPeers()).isEqualTo(was.knownPeers());
-        assertThat(is.protocols()).isEqualTo(was.protocols());
+        Entry.Header header = new Entry.Header("node", "name", 1, 0, 0, 0, 0, EntryEncoder.settings(original));
+        NodeSettings decoded = EntryDecoder.settings(header, NodeSettings.class, KeyFinder.among(List.of(key)));
+        assertThat(decoded.keys().fingerprints()).isEqualTo(original.keys().fingerprints());
+        assertThat(decoded.membership()).isEqualTo(original.membership());
+        assertThat(decoded.rumors()).isEqualTo(original.rumors());
+        assertThat(decoded.tags()).isEqualTo(original.tags());
+        assertThat(decoded.knownPeers()).isEqualTo(original.knownPeers());
+        assertThat(decoded.protocols()).isEqualTo(original.protocols());
     }
 
     @Test
@@ -268,9 +268,9 @@ class EntryCodecTest {
         EntryEncoder encoder = new EntryEncoder();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
-        for (Object what : List.of(new StringBuilder(), "half a \uD83C", List.of(new int[][] {{1}}, new Thread()))) {
-            encoder.input(new Input.CommandReceived(1, new Hidden(what)), 5);
-            write(encoder.result(NOTHING, 0, null), bytes);
+        for (Object value : List.of(new StringBuilder(), "half a \uD83C", List.of(new int[][] {{1}}, new Thread()))) {
+            encoder.input(new Input.CommandReceived(1, new Hidden(value)), 5);
+            write(encoder.result(NO_EFFECTS, 0, null), bytes);
         }
         assertThat(read(bytes.toByteArray()))
                 .allSatisfy(entry -> assertThat(((Input.CommandReceived) ((Entry.Handled) entry).input()).command())
@@ -278,13 +278,13 @@ class EntryCodecTest {
     }
 
     @Test
-    void aFileCannotChooseAClassThatItsPlaceForbids() {
+    void aFileCannotInstantiateAClassOfTheWrongType() {
         Fields sink = Fields.growingWriter();
-        new ValueWriter().write(new Part(1, Colour.RED), sink); // a record, but not a command
+        new ValueWriter().write(new Part(1, Color.RED), sink); // a record, but not a command
         ByteBuffer bytes = sink.asByteBuffer();
         assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(bytes, Command.class))
                 .isInstanceOf(RecordingException.class)
-                .hasMessageContaining("is no Command");
+                .hasMessageContaining("is not a Command");
     }
 
     @Test
@@ -292,9 +292,9 @@ class EntryCodecTest {
         for (Class<?> wanted : List.of(InspectionReport.class, String.class, List.class, int.class)) {
             Fields sink = Fields.growingWriter();
             sink.u8(ValueWriter.NAMED_RECORD);
-            sink.string("chosen.ByAStranger", 0, ValueWriter.MAX_NAME);
+            sink.string("chosen.ByAnAttacker", 0, ValueWriter.MAX_NAME);
             assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.asByteBuffer(), wanted))
-                    .hasMessage("chosen.ByAStranger is no " + wanted.getSimpleName())
+                    .hasMessage("chosen.ByAnAttacker is not a " + wanted.getSimpleName())
                     .hasNoCause();
         }
     }
@@ -305,22 +305,22 @@ class EntryCodecTest {
         inputs.remove(4); // the large one
         byte[] segment = segment(inputs);
         for (int at = 0; at < segment.length; at++) {
-            byte[] spoiled = segment.clone();
+            byte[] corrupt = segment.clone();
             for (int bit = 1; bit < 256; bit <<= 1) {
-                spoiled[at] = (byte) (segment[at] ^ bit);
-                assertThatThrownBy(() -> read(spoiled)).isInstanceOf(RecordingException.class);
+                corrupt[at] = (byte) (segment[at] ^ bit);
+                assertThatThrownBy(() -> read(corrupt)).isInstanceOf(RecordingException.class);
             }
             EntryDecoder torn =
                     new EntryDecoder(ByteBuffer.wrap(java.util.Arrays.copyOf(segment, at)), "it", KeyFinder.NONE);
-            int whole = 0;
-            while (torn.next() != null) whole++;
-            assertThat(whole).isLessThan(inputs.size() + 2);
+            int complete = 0;
+            while (torn.next() != null) complete++;
+            assertThat(complete).isLessThan(inputs.size() + 2);
             assertThat(torn.offset() + torn.tornBytes()).isEqualTo(at);
         }
     }
 
     @Test
-    void randomBytesBehindAGoodChecksumAreRefused() {
+    void randomBytesWithAValidChecksumAreRejected() {
         SplittableRandom random = new SplittableRandom(5);
         for (int i = 0; i < 20_000; i++) {
             byte[] body = new byte[random.nextInt(1, 60)];

@@ -3,6 +3,7 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.rumor.RumorMessage.Payloads;
 import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
@@ -50,7 +51,7 @@ class RumorMessageTest {
     @Test
     void everyMessageIsReadAsWrittenAndEveryPrefixIsMalformed() {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(SEED);
-        for (int i = 0; i < 2_000; i++) {
+        for (int i = 0; i < TestRuns.size(500, 2_000); i++) {
             byte[] bytes = encoded(message(random));
             assertThat(encoded(RumorMessage.decode(ByteBuffer.wrap(bytes)))).isEqualTo(bytes);
             for (int length = 0; length < bytes.length; length++) {

@@ -10,21 +10,21 @@ import java.util.random.RandomGenerator;
 
 /** Nodes that exchange rumors, and the rumors they received. */
 final class RumorNet {
-    static final long PERIOD = 200_000_000;
+    static final long INTERVAL = 200_000_000;
     static final long DAY = 86_400_000_000_000L;
 
     final ProtocolNet<RumorMessage, PublishRumor, RumorProtocol> net;
     final Set<String> receivedTwice = new HashSet<>();
     long payloads;
-    long deliveries; // without those on the rumor's own node
+    long deliveries; // excluding those at the rumor's origin
     private final Set<String> received = new HashSet<>();
 
     RumorNet(int size, RumorSettings settings, long seed) {
         this(size, random -> new RumorProtocol(settings, DAY, random), seed);
     }
 
-    RumorNet(int size, Function<RandomGenerator, RumorProtocol> maker, long seed) {
-        net = new ProtocolNet<>(RumorMessage::decode, (self, random) -> maker.apply(random), seed);
+    RumorNet(int size, Function<RandomGenerator, RumorProtocol> factory, long seed) {
+        net = new ProtocolNet<>(RumorMessage::decode, (self, random) -> factory.apply(random), seed);
         net.reportChanges(false);
         net.observe(new ProtocolNet.Observer<>() {
             @Override
@@ -36,16 +36,16 @@ final class RumorNet {
             public void published(int node, Event event) {
                 Rumor rumor = (Rumor) event;
                 if (rumor.hops() > 0) deliveries++;
-                String once = node + " in life " + net.moment(node).self().generation() + " heard " + rumor.id();
-                if (!received.add(once)) receivedTwice.add(once);
+                String delivery = node + " in generation " + net.context(node).self().generation() + " received " + rumor.id();
+                if (!received.add(delivery)) receivedTwice.add(delivery);
             }
         });
         net.add(size);
         net.runUntil(0);
     }
 
-    static RumorSettings settings(GossipMode direction, int fanout, boolean always) {
-        return new RumorSettings(PERIOD, fanout, direction, always);
+    static RumorSettings settings(GossipMode mode, int fanout, boolean continuous) {
+        return new RumorSettings(INTERVAL, fanout, mode, continuous);
     }
 
     /** Settings with which an idle cluster sends no rumors. */
@@ -54,10 +54,10 @@ final class RumorNet {
     }
 
     void gossip(int node, int payloadBytes) {
-        net.ask(node, new PublishRumor(new byte[payloadBytes])).result();
+        net.submit(node, new PublishRumor(new byte[payloadBytes])).result();
     }
 
-    void periods(int count) {
-        net.run(count * PERIOD);
+    void runRounds(int count) {
+        net.run(count * INTERVAL);
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
@@ -55,11 +56,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A member sends well-formed messages with extreme numbers, in each field of each message of each protocol. No node may
- * hang, lose facts or members, or refuse later messages.
+ * A member sends well-formed messages with extreme numbers in each field of each message of each protocol. No node may
+ * hang, lose node state or members, or reject later messages.
  */
 class ExtremeValuesTest {
-    /** The limits of all codecs, the largest first, so that no value prepares the ground for the next. */
+    /** The limits of all codecs, largest first, so that no value makes the next one plausible. */
     private static final long[] LONGS = LongStream.concat(
                     IntStream.rangeClosed(0, 51).mapToLong(bits -> Long.MAX_VALUE >> bits),
                     LongStream.of(0, -1, Long.MIN_VALUE))
@@ -67,10 +68,10 @@ class ExtremeValuesTest {
 
     private static final int NODES = 4;
     private static final int VOTES = 12; // bytes in a comparison of sets
-    private static final int MOST_BYTES = 65_507; // in a datagram
-    private static final byte[] NOTHING = packet(0, null); // opens a stream
+    private static final int MAX_DATAGRAM_BYTES = 65_507; // in a datagram
+    private static final byte[] EMPTY_PACKET = packet(0, null); // opens a stream
 
-    /** A message recorded on its way. */
+    /** A captured message. */
     private record Sample(int from, int to, int type, Object message) {}
 
     private static final class Net extends NodeNet {
@@ -82,70 +83,70 @@ class ExtremeValuesTest {
         Net() {
             super(NODES, null);
             run(10 * SECOND);
-            for (int i = 0; i < NODES; i++) speak(i);
+            for (int i = 0; i < NODES; i++) useAllProtocols(i);
             run(30 * SECOND);
         }
 
-        /** Names the sender of what follows on a stream. */
-        byte[] introduction(int node) {
+        /** Returns the packet that identifies the sender on a stream. */
+        byte[] senderPacket(int node) {
             return packet(
                     0, new Message.MemberRecord(nodes.get(node).membership().self()));
         }
 
-        private void speak(int node) {
-            byte[] word = word(node);
-            command(node, new PublishRumor(word));
-            command(node, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, word));
-            command(node, new StateCommand.Write(StateKey.nodeState("n" + node, "k" + round), word, null, false));
-            command(node, new StateCommand.Write(new StateKey("", "s", "k" + node), word, null, true));
-            command(node, new QueryCommand.Start("q", word, Map.of(), 0));
+        private void useAllProtocols(int node) {
+            byte[] payload = payload(node);
+            command(node, new PublishRumor(payload));
+            command(node, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, payload));
+            command(node, new StateCommand.Write(StateKey.nodeState("n" + node, "k" + round), payload, null, false));
+            command(node, new StateCommand.Write(new StateKey("", "s", "k" + node), payload, null, true));
+            command(node, new QueryCommand.Start("q", payload, Map.of(), 0));
             command(node, new AggregateCommand.Contribute("load", node));
-            command(node, new RpcCommand.Request("n" + (node + 1) % NODES, "h", "", word, SECOND));
+            command(node, new RpcCommand.Request("n" + (node + 1) % NODES, "h", "", payload, SECOND));
         }
 
-        private byte[] word(int node) {
+        private byte[] payload(int node) {
             return ("word " + round + " of " + node).getBytes(StandardCharsets.UTF_8);
         }
 
         /** Makes the nodes send as many kinds of messages as possible. */
-        void bustle() {
+        void generateTraffic() {
             command(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[(1 << 20) + 1]));
             command(1, new StateCommand.Write(new StateKey("", "s", "large"), new byte[1 << 20], null, true));
             command(2, new InitialSync.Await(SECOND));
             run(10 * SECOND);
             for (int i = 0; i < NODES; i++) {
-                away = i;
-                for (int j = 0; j < NODES; j++) speak(j);
+                isolated = i;
+                for (int j = 0; j < NODES; j++) useAllProtocols(j);
                 run(30 * SECOND);
-                away = -1;
+                isolated = -1;
                 run(30 * SECOND);
                 round++;
             }
         }
 
-        /** Makes every node publish something new and returns what fails; empty if everything works. */
-        String broken() {
+        /** Makes every node publish something new, and returns what did not arrive; empty if everything works. */
+        String checkAllProtocols() {
             round++;
-            for (int i = 0; i < NODES; i++) speak(i);
+            for (int i = 0; i < NODES; i++) useAllProtocols(i);
             run(30 * SECOND);
-            List<String> broken = new ArrayList<>();
+            List<String> failures = new ArrayList<>();
             for (int i = 0; i < NODES; i++) {
                 NodeMachine node = nodes.get(i);
-                if (node.membership().liveMembers() != NODES) broken.add("n" + i + " misses members");
+                if (node.membership().liveMembers() != NODES) failures.add("n" + i + " misses members");
                 for (int j = 0; j < NODES; j++) {
-                    String word = new String(word(j), StandardCharsets.UTF_8);
-                    for (String way : List.of("rumor", "topic", "query"))
-                        if (!received.contains(i + way + word)) broken.add("n" + i + " lacks a " + way + " of n" + j);
+                    String payload = new String(payload(j), StandardCharsets.UTF_8);
+                    for (String protocol : List.of("rumor", "topic", "query"))
+                        if (!received.contains(i + protocol + payload)) failures.add("n" + i + " lacks a " + protocol + " of n" + j);
                     var entry = node.state().store().get(new StateKey("", "s", "k" + j));
-                    if (entry == null || !Arrays.equals(entry.latest().value().bytes(), word(j)))
-                        broken.add("n" + i + " lacks the entry of n" + j);
+                    if (entry == null || !Arrays.equals(entry.latest().value().bytes(), payload(j)))
+                        failures.add("n" + i + " lacks the entry of n" + j);
                     for (int k = 0; k <= round; k += Math.max(1, round)) {
-                        var fact = node.state().store().get(StateKey.nodeState("n" + j, "k" + k));
-                        if (fact == null || !fact.hasValue()) broken.add("n" + i + " lacks fact " + k + " of n" + j);
+                        var nodeState = node.state().store().get(StateKey.nodeState("n" + j, "k" + k));
+                        if (nodeState == null || !nodeState.hasValue()) failures.add("n" + i + " lacks node state key " + k + " of n" + j);
                     }
                 }
             }
-            return String.join(", ", broken);
+            return String.join(", ", failures);
         }
 
         @Override
@@ -158,24 +159,24 @@ class ExtremeValuesTest {
             }
         }
 
-        private void received(int node, String way, byte[] bytes) {
-            received.add(node + way + new String(bytes, StandardCharsets.UTF_8));
+        private void received(int node, String protocol, byte[] bytes) {
+            received.add(node + protocol + new String(bytes, StandardCharsets.UTF_8));
         }
 
         @Override
         void sent(int from, int to, byte[] packet) {
-            if (protocols == null || (packet[0] & 4) != 0) return; // it begins with an introduction
+            if (protocols == null || (packet[0] & 4) != 0) return; // it starts with a handshake
             ByteBuffer body = ByteBuffer.wrap(
                     packet, Envelope.PLAINTEXT_OVERHEAD_BYTES, packet.length - Envelope.PLAINTEXT_OVERHEAD_BYTES);
             while (body.hasRemaining()) {
                 int type = Wire.u8(body);
                 int length = (int) Wire.varint(body);
-                ByteBuffer one =
+                ByteBuffer fields =
                         ByteBuffer.wrap(packet, body.position(), length).slice();
                 body.position(body.position() + length);
                 Object message = protocols.hasProtocol(type)
-                        ? protocols.decode(type, one)
-                        : Message.decode(type, one, member -> member);
+                        ? protocols.decode(type, fields)
+                        : Message.decode(type, fields, member -> member);
                 if (message == null) continue;
                 samples.putIfAbsent(type + " " + shape(message), new Sample(from, to, type, message));
             }
@@ -187,14 +188,14 @@ class ExtremeValuesTest {
         if (value instanceof List<?> list) return list.isEmpty() ? "" : shape(list.getFirst());
         if (!(value instanceof Record)) return "";
         StringBuilder shape = new StringBuilder(value.getClass().getSimpleName());
-        for (RecordComponent each : value.getClass().getRecordComponents()) {
-            Object part = read(each, value);
+        for (RecordComponent component : value.getClass().getRecordComponents()) {
+            Object part = read(component, value);
             if (part != null) shape.append(' ').append(shape(part));
         }
         return shape.toString().strip();
     }
 
-    /** The messages that were sent, and one of each kind that the nodes had no reason to send, made of parts of those. */
+    /** Returns the captured messages, plus one of each type that the nodes never sent, built from their parts. */
     private static Map<String, Sample> everyKind(Map<String, Sample> sent) {
         Map<String, Sample> all = new LinkedHashMap<>(sent);
         Map<String, Object> parts = new HashMap<>();
@@ -221,12 +222,12 @@ class ExtremeValuesTest {
 
     private static void collect(Object value, Map<String, Object> parts) {
         parts.putIfAbsent(value.getClass().getName(), value);
-        if (value instanceof List<?> list) for (Object each : list) collect(each, parts);
+        if (value instanceof List<?> list) for (Object item : list) collect(item, parts);
         if (!(value instanceof Record)) return;
-        for (RecordComponent each : value.getClass().getRecordComponents()) {
-            Object part = read(each, value);
+        for (RecordComponent item : value.getClass().getRecordComponents()) {
+            Object part = read(item, value);
             if (part == null) continue;
-            parts.putIfAbsent(each.getGenericType() + " " + each.getName(), part);
+            parts.putIfAbsent(item.getGenericType() + " " + item.getName(), part);
             collect(part, parts);
         }
     }
@@ -236,22 +237,22 @@ class ExtremeValuesTest {
         if (type instanceof ParameterizedType list)
             return List.of(
                     List.of(kinds(list.getActualTypeArguments()[0], name, parts).getFirst()));
-        Class<?> of = (Class<?>) type;
-        if (of.isSealed()) {
+        Class<?> rawType = (Class<?>) type;
+        if (rawType.isSealed()) {
             List<Object> all = new ArrayList<>();
-            for (Class<?> one : of.getPermittedSubclasses())
-                if (one != StateMessage.Encoded.class) all.addAll(kinds(one, name, parts));
+            for (Class<?> subtype : rawType.getPermittedSubclasses())
+                if (subtype != StateMessage.Encoded.class) all.addAll(kinds(subtype, name, parts));
             return all;
         }
-        Object known = parts.getOrDefault(type + " " + name, parts.get(of.getName()));
-        if (of.isRecord()
-                && Arrays.stream(of.getRecordComponents())
-                        .anyMatch(each -> each.getType().isSealed())) known = null;
+        Object known = parts.getOrDefault(type + " " + name, parts.get(rawType.getName()));
+        if (rawType.isRecord()
+                && Arrays.stream(rawType.getRecordComponents())
+                        .anyMatch(component -> component.getType().isSealed())) known = null;
         if (known != null) return List.of(known);
-        if (of.isEnum()) return List.of(of.getEnumConstants()[0]);
-        if (of.isRecord()) return records(of, parts);
+        if (rawType.isEnum()) return List.of(rawType.getEnumConstants()[0]);
+        if (rawType.isRecord()) return records(rawType, parts);
         return List.of(
-                switch (of.getSimpleName()) {
+                switch (rawType.getSimpleName()) {
                     case "int" -> 1;
                     case "long" -> 1L;
                     case "boolean" -> true;
@@ -259,17 +260,17 @@ class ExtremeValuesTest {
                     case "int[]" -> new int[] {1};
                     case "long[]" -> new long[] {1};
                     case "byte[]" -> new byte[name.equals("votes") ? VOTES : 1];
-                    case "Context" -> VersionVector.of((Origin) parts.get(Origin.class.getName()), 1);
-                    case "CodedSymbols" -> create(of, new Class<?>[] {int.class, int.class}, 0, 1);
+                    case "VersionVector" -> VersionVector.of((Origin) parts.get(Origin.class.getName()), 1);
+                    case "CodedSymbols" -> create(rawType, new Class<?>[] {int.class, int.class}, 0, 1);
                     default -> throw new AssertionError("no value for " + type + " " + name);
                 });
     }
 
-    private static List<Object> records(Class<?> of, Map<String, Object> known) {
+    private static List<Object> records(Class<?> rawType, Map<String, Object> known) {
         // Partial views know members by their addresses.
-        boolean views = of.getEnclosingClass() == HyParView.Message.class;
+        boolean views = rawType.getEnclosingClass() == HyParView.Message.class;
         Map<String, Object> parts = views ? Map.of(String.class.getName(), "10.0.0.1:7946") : known;
-        RecordComponent[] components = of.getRecordComponents();
+        RecordComponent[] components = rawType.getRecordComponents();
         List<Object[]> all = new ArrayList<>();
         all.add(new Object[components.length]);
         for (int i = 0; i < components.length; i++) {
@@ -282,34 +283,34 @@ class ExtremeValuesTest {
                 }
             all = more;
         }
-        List<Object> made = new ArrayList<>();
-        for (Object[] values : all) made.add(make(of, components, values));
-        return made;
+        List<Object> instances = new ArrayList<>();
+        for (Object[] values : all) instances.add(make(rawType, components, values));
+        return instances;
     }
 
     private static byte[] packet(int type, @Nullable Object message) {
         Envelope envelope = new Envelope("c", null, 7);
         ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable some ? some.sizeBytes() : 0));
         envelope.beginPacket(packet);
-        if (message != null) new TypedMessage(type, (Encodable) message).put(packet); // a stream begins without
+        if (message != null) new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty
         envelope.finishPacket(packet, 0);
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
-    /** Passes on every copy of a value in which one number is extreme. */
+    /** Passes {@code varied} every copy of a value in which one number is extreme. */
     private static void vary(String path, Object value, BiConsumer<String, Object> varied) {
         switch (value) {
             case Address address -> {} // not a number
             case Integer number -> {
-                for (long end : LONGS) if (end == (int) end) varied.accept(path, (int) end);
+                for (long extreme : LONGS) if (extreme == (int) extreme) varied.accept(path, (int) extreme);
                 varied.accept(path, Integer.MIN_VALUE);
             }
             case Long number -> {
-                for (long end : LONGS) varied.accept(path, end);
+                for (long extreme : LONGS) varied.accept(path, extreme);
             }
             case Double number -> {
-                for (double end : new double[] {0, -1, Double.MAX_VALUE, -Double.MAX_VALUE, Double.MIN_VALUE})
-                    varied.accept(path, end);
+                for (double extreme : new double[] {0, -1, Double.MAX_VALUE, -Double.MAX_VALUE, Double.MIN_VALUE})
+                    varied.accept(path, extreme);
             }
             case int[] numbers
             when numbers.length > 0 ->
@@ -342,8 +343,8 @@ class ExtremeValuesTest {
                     vary(path + "." + components[i].getName(), values[i], (where, other) -> {
                         Object[] copy = values.clone();
                         copy[at] = other;
-                        Object made = make(message.getClass(), components, copy);
-                        if (made != null) varied.accept(where, made);
+                        Object instances = make(message.getClass(), components, copy);
+                        if (instances != null) varied.accept(where, instances);
                     });
                 }
             }
@@ -351,16 +352,16 @@ class ExtremeValuesTest {
         }
     }
 
-    private static Object read(RecordComponent component, Object of) {
+    private static Object read(RecordComponent component, Object record) {
         try {
             component.getAccessor().setAccessible(true);
-            return component.getAccessor().invoke(of);
+            return component.getAccessor().invoke(record);
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }
     }
 
-    /** Null if the constructor refuses the values. */
+    /** Constructs a record; null if the constructor rejects the values. */
     private static Object make(Class<?> type, RecordComponent[] components, Object[] values) {
         return create(
                 type, Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new), values);
@@ -371,7 +372,7 @@ class ExtremeValuesTest {
             Constructor<?> constructor = type.getDeclaredConstructor(parameters);
             constructor.setAccessible(true);
             return constructor.newInstance(values);
-        } catch (InvocationTargetException refused) {
+        } catch (InvocationTargetException e) {
             return null;
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
@@ -379,26 +380,26 @@ class ExtremeValuesTest {
     }
 
     @Test
-    void aFalseCountOfANodesUpdatesHidesNoneThatAreOnTheirWay() {
+    void aForgedVersionHidesNoLaterUpdates() {
         Net net = new Net();
         StateReplica owner = net.nodes.get(1).state();
-        long most = (1L << 60) - 1;
+        long maxVersion = (1L << 60) - 1;
         List<Segment> claims = List.of(
-                new Segment(owner.nodeStateOrigin(), 0, most, 0, 0, List.of()),
-                new Segment(owner.sharedOrigin(), 0, most, 0, 0, List.of()));
+                new Segment(owner.nodeStateOrigin(), 0, maxVersion, 0, 0, List.of()),
+                new Segment(owner.sharedOrigin(), 0, maxVersion, 0, 0, List.of()));
         StateMessage claim = new StateMessage.Delta(claims, false);
         for (int to : new int[] {0, 3}) net.send(2, to, packet(33, claim));
-        assertThat(net.broken()).isEmpty();
+        assertThat(net.checkAllProtocols()).isEmpty();
     }
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void extremeNumbersNeitherHangANodeNorHideItsMessages() {
         Net first = new Net();
-        assertThat(first.broken()).isEmpty();
+        assertThat(first.checkAllProtocols()).isEmpty();
         Map<String, List<byte[]>> packets = new LinkedHashMap<>();
         Map<String, Sample> samples = new LinkedHashMap<>();
-        first.bustle();
+        first.generateTraffic();
         everyKind(first.samples)
                 .forEach((name, sample) -> vary(name, sample.message(), (path, message) -> {
                     try {
@@ -411,20 +412,28 @@ class ExtremeValuesTest {
                     }
                 }));
         assertThat(packets.keySet()).hasSizeGreaterThan(100);
-        Map<String, String> broken = new LinkedHashMap<>();
+        Map<String, String> failures = new LinkedHashMap<>();
         Net net = new Net();
-        for (Map.Entry<String, List<byte[]>> each : packets.entrySet()) {
-            Sample sample = samples.get(each.getKey());
+// Checking the cluster is the expensive part, so the quick run does it only after several fields.
+int fieldsPerCheck = TestRuns.size(10, 1);
+List<String> unchecked = new ArrayList<>();
+int remaining = packets.size();
+for (Map.Entry<String, List<byte[]>> field : packets.entrySet()) {
+            Sample sample = samples.get(field.getKey());
             for (int copy = 0; copy < 3; copy++)
-                for (byte[] packet : each.getValue()) {
-                    if (copy < 2 && packet.length < MOST_BYTES) net.send(sample.from(), sample.to(), packet);
-                    else net.sendByStream(sample.from(), sample.to(), NOTHING, net.introduction(sample.from()), packet);
+                for (byte[] packet : field.getValue()) {
+                    if (copy < 2 && packet.length < MAX_DATAGRAM_BYTES) net.send(sample.from(), sample.to(), packet);
+                    else net.sendByStream(sample.from(), sample.to(), EMPTY_PACKET, net.senderPacket(sample.from()), packet);
                 }
-            String what = net.broken();
-            if (what.isEmpty()) continue;
-            broken.put(each.getKey(), what);
-            net = new Net();
+            unchecked.add(field.getKey());
+if (--remaining > 0 && unchecked.size() < fieldsPerCheck) continue;
+String failure = net.checkAllProtocols();
+if (!failure.isEmpty()) {
+failures.put(unchecked.toString(), failure);
+net = new Net();
+}
+unchecked.clear();
         }
-        assertThat(broken).isEmpty();
+        assertThat(failures).isEmpty();
     }
 }

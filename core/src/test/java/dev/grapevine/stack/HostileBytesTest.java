@@ -5,6 +5,7 @@ import static dev.grapevine.swim.Members.member;
 import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -46,16 +47,16 @@ class HostileBytesTest {
         return sum;
     }
 
-    private void give(NodeMachine node, Input input) {
+    private void handle(NodeMachine node, Input input) {
         node.handle(input, 1, effects);
         effects.clear();
     }
 
     /** A node that knows some members from received packets. */
-    private NodeMachine acquainted(@Nullable KeyRing keys) {
+    private NodeMachine nodeWithMembers(@Nullable KeyRing keys) {
         NodeMachine node = node(0, keys);
-        give(node, new Input.Tick());
-        for (int i = 1; i <= 20; i++) give(node, datagram(packet(keys, i, new Message.MemberRecord(member(i)))));
+        handle(node, new Input.Tick());
+        for (int i = 1; i <= 20; i++) handle(node, datagram(packet(keys, i, new Message.MemberRecord(member(i)))));
         assertThat(node.membership().liveMembers()).isEqualTo(21);
         return node;
     }
@@ -76,9 +77,9 @@ class HostileBytesTest {
 
     private static byte[] samplePacket(@Nullable KeyRing keys, RandomGenerator random) {
         List<Message> all = MembershipMessageTest.messages();
-        Message[] some = new Message[1 + random.nextInt(3)];
-        for (int i = 0; i < some.length; i++) some[i] = all.get(random.nextInt(all.size()));
-        return packet(keys, random.nextLong(), some);
+        Message[] chosen = new Message[1 + random.nextInt(3)];
+        for (int i = 0; i < chosen.length; i++) chosen[i] = all.get(random.nextInt(all.size()));
+        return packet(keys, random.nextLong(), chosen);
     }
 
     private static byte[][] samplePackets(@Nullable KeyRing keys, RandomGenerator random) {
@@ -87,7 +88,7 @@ class HostileBytesTest {
         return packets;
     }
 
-    private static byte[] damaged(byte[] packet, RandomGenerator random) {
+    private static byte[] corrupt(byte[] packet, RandomGenerator random) {
         switch (random.nextInt(4)) {
             case 0 -> {
                 return Arrays.copyOf(packet, random.nextInt(packet.length));
@@ -111,29 +112,29 @@ class HostileBytesTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2})
-    void aMillionDamagedDatagramsAreCountedAndChangeNothing(long seed) {
+    void corruptDatagramsAreCountedAndChangeNothing(long seed) {
         RandomGenerator random = random(seed);
-        NodeMachine node = acquainted(null);
+        NodeMachine node = nodeWithMembers(null);
         byte[][] packets = samplePackets(null, random);
         List<Member> before = node.membership().members();
         int digest = node.membership().digest();
         long deadline = node.nextDeadlineNanos();
-        int runs = 1_000_000;
+        int runs = TestRuns.size(200_000, 1_000_000);
         for (int i = 0; i < runs; i++) {
-            node.handle(datagram(damaged(packets[random.nextInt(packets.length)], random)), 1, effects);
+            node.handle(datagram(corrupt(packets[random.nextInt(packets.length)], random)), 1, effects);
         }
-        List<Effect> answers = effects.list().stream()
+        List<Effect> replies = effects.list().stream()
                 .filter(effect -> !(effect instanceof Effect.Publish))
                 .toList();
-        assertThat(answers)
-                .as("to noise that looks like a stranger, a hundred a second")
+        assertThat(replies)
+                .as("replies to noise that looks like a handshake are limited to 100 per second")
                 .hasSizeLessThanOrEqualTo(100);
-        assertThat(answers)
-                .allMatch(answer -> ((Effect.SendDatagram) answer).packet().remaining() <= 25);
+        assertThat(replies)
+                .allMatch(reply -> ((Effect.SendDatagram) reply).packet().remaining() <= 25);
         assertThat(effects.list().stream()
                         .filter(Effect.Publish.class::isInstance)
                         .map(effect -> ((NodeEvent.PacketsRejected) ((Effect.Publish) effect).event()).reason()))
-                .as("the application is told once of each reason that keeps a node out")
+                .as("one event for each kind of configuration mismatch")
                 .containsExactlyInAnyOrder(Reason.UNKNOWN_VERSION, Reason.OTHER_CLUSTER, Reason.ENCRYPTION_MISMATCH);
         assertThat(badPackets(node)).isEqualTo(runs);
         assertThat(node.goodPackets()).isEqualTo(20);
@@ -150,14 +151,14 @@ class HostileBytesTest {
     }
 
     @Test
-    void damagedSealedDatagramsAreCountedAndChangeNothing() {
+    void corruptEncryptedDatagramsAreCountedAndChangeNothing() {
         RandomGenerator random = random(3);
         KeyRing keys = KeyRing.of(KEY);
-        NodeMachine node = acquainted(keys);
+        NodeMachine node = nodeWithMembers(keys);
         List<Member> before = node.membership().members();
         byte[][] packets = samplePackets(keys, random);
-        int runs = 100_000;
-        for (int i = 0; i < runs; i++) give(node, datagram(damaged(packets[random.nextInt(packets.length)], random)));
+        int runs = TestRuns.size(20_000, 100_000);
+        for (int i = 0; i < runs; i++) handle(node, datagram(corrupt(packets[random.nextInt(packets.length)], random)));
         assertThat(badPackets(node)).isEqualTo(runs);
         assertThat(node.membership().members()).isEqualTo(before);
         for (Reason reason : List.of(Reason.UNKNOWN_KEY, Reason.DECRYPTION_FAILED, Reason.ENCRYPTION_MISMATCH))
@@ -169,11 +170,11 @@ class HostileBytesTest {
     @ValueSource(longs = {4, 5})
     void noMessageOfAMemberThrows(long seed) {
         RandomGenerator random = random(seed);
-        NodeMachine node = acquainted(null);
+        NodeMachine node = nodeWithMembers(null);
         Envelope envelope = new Envelope("c", null, 1);
         byte[][] packets = samplePackets(null, random);
         long now = 1;
-        int runs = 250_000;
+        int runs = TestRuns.size(30_000, 250_000);
         for (int i = 0; i < runs; i++) {
             byte[] good = packets[random.nextInt(packets.length)];
             byte[] body = Arrays.copyOfRange(good, Envelope.PLAINTEXT_OVERHEAD_BYTES, good.length);
@@ -188,39 +189,38 @@ class HostileBytesTest {
             effects.clear();
             if (node.nextDeadlineNanos() <= now) node.handle(new Input.Tick(), now, effects);
             effects.clear();
-            // The node may have lost its name to a twin. Or its table is full of damaged names, which only slows it
-            // down.
-            if (node.nextDeadlineNanos() == Long.MAX_VALUE || i % 10_000 == 0) node = acquainted(null);
+            // The node may have lost a name conflict. Or its table is full of corrupt names, which only slows it down.
+            if (node.nextDeadlineNanos() == Long.MAX_VALUE || i % 10_000 == 0) node = nodeWithMembers(null);
         }
         assertThat(node.nextDeadlineNanos()).isLessThan(Long.MAX_VALUE);
     }
 
     @Test
-    void oneBadMessageSpoilsItsWholePacket() {
-        NodeMachine node = acquainted(null);
+    void oneMalformedMessageInvalidatesItsWholePacket() {
+        NodeMachine node = nodeWithMembers(null);
         byte[] two = packet(null, 1, new Message.MemberRecord(member(99)), new Message.Nack(1));
         Envelope envelope = new Envelope("c", null, 1);
-        ByteBuffer cut = ByteBuffer.allocate(100);
-        envelope.beginPacket(cut);
-        cut.put(two, Envelope.PLAINTEXT_OVERHEAD_BYTES, two.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
-        envelope.finishPacket(cut, 0);
-        give(node, new Input.Datagram(address(1), cut.flip()));
+        ByteBuffer truncated = ByteBuffer.allocate(100);
+        envelope.beginPacket(truncated);
+        truncated.put(two, Envelope.PLAINTEXT_OVERHEAD_BYTES, two.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
+        envelope.finishPacket(truncated, 0);
+        handle(node, new Input.Datagram(address(1), truncated.flip()));
         assertThat(node.badPackets(Reason.TRUNCATED)).isOne();
         assertThat(node.membership().members()).doesNotContain(member(99));
-        give(node, datagram(two));
+        handle(node, datagram(two));
         assertThat(node.membership().members()).contains(member(99));
     }
 
     @Test
     void messagesOfANewerVersionAreSkippedAndTheRestIsRead() {
-        NodeMachine node = acquainted(null);
+        NodeMachine node = nodeWithMembers(null);
         Envelope envelope = new Envelope("c", null, 1);
         ByteBuffer packet = ByteBuffer.allocate(200);
         envelope.beginPacket(packet);
         packet.put((byte) 200).put((byte) 3).put(new byte[] {1, 2, 3});
         TypedMessage.of(new Message.MemberRecord(member(99))).put(packet);
         envelope.finishPacket(packet, 0);
-        give(node, new Input.Datagram(address(1), packet.flip()));
+        handle(node, new Input.Datagram(address(1), packet.flip()));
         assertThat(node.membership().members()).contains(member(99));
     }
 
@@ -235,8 +235,8 @@ class HostileBytesTest {
 
     @Test
     void aBadPacketClosesItsStream() {
-        NodeMachine node = acquainted(null);
-        give(node, new Input.StreamAccepted(-1, address(7)));
+        NodeMachine node = nodeWithMembers(null);
+        handle(node, new Input.StreamAccepted(-1, address(7)));
         byte[] bad = packet(null, 1, new Message.MemberRecord(member(99)));
         bad[bad.length - 1] ^= 1;
         node.handle(new Input.StreamBytes(-1, frame(bad)), 2, effects);
@@ -253,29 +253,29 @@ class HostileBytesTest {
     @Test
     void randomBytesOnStreamsChangeNothing() {
         RandomGenerator random = random(8);
-        NodeMachine node = acquainted(null);
+        NodeMachine node = nodeWithMembers(null);
         List<Member> before = node.membership().members();
         for (long stream = -1; stream > -20_000; stream--) {
-            give(node, new Input.StreamAccepted(stream, address(7)));
+            handle(node, new Input.StreamAccepted(stream, address(7)));
             for (int i = random.nextInt(4); i >= 0; i--) {
-                byte[] noise = damaged(samplePacket(null, random), random);
-                give(node, new Input.StreamBytes(stream, random.nextBoolean() ? frame(noise) : ByteBuffer.wrap(noise)));
+                byte[] noise = corrupt(samplePacket(null, random), random);
+                handle(node, new Input.StreamBytes(stream, random.nextBoolean() ? frame(noise) : ByteBuffer.wrap(noise)));
             }
-            give(node, new Input.StreamClosed(stream, CloseReason.REMOTE));
+            handle(node, new Input.StreamClosed(stream, CloseReason.REMOTE));
         }
         assertThat(badPackets(node)).isPositive();
         assertThat(node.membership().members()).isEqualTo(before);
     }
 
     @Test
-    void strangersCannotFillMemoryWithPacketsThatNeverEnd() {
-        NodeMachine node = acquainted(null);
+    void incompletePacketsCannotExhaustMemory() {
+        NodeMachine node = nodeWithMembers(null);
         ByteBuffer announced = ByteBuffer.allocate(1 << 20).putInt(0, 16 << 20);
         ByteBuffer more = ByteBuffer.allocate(1 << 20);
         int closed = 0;
         for (long stream = -1; stream >= -64; stream--) {
-            give(node, new Input.StreamAccepted(stream, address(7)));
-            give(node, new Input.StreamBytes(stream, frame(packet(null, 1)))); // no longer a stranger
+            handle(node, new Input.StreamAccepted(stream, address(7)));
+            handle(node, new Input.StreamBytes(stream, frame(packet(null, 1)))); // authenticates the stream
             for (int i = 0; i < 8; i++) {
                 node.handle(new Input.StreamBytes(stream, (i == 0 ? announced : more).duplicate()), 2, effects);
                 closed += effects.list().size();
@@ -286,9 +286,9 @@ class HostileBytesTest {
         assertThat(closed).isBetween(56, 63);
         assertThat(node.badPackets(Reason.TOO_LARGE)).isEqualTo(closed);
         // Closing frees the memory.
-        for (long stream = -1; stream >= -64; stream--) give(node, new Input.StreamClosed(stream, CloseReason.LOCAL));
-        give(node, new Input.StreamAccepted(-100, address(7)));
-        give(node, new Input.StreamBytes(-100, frame(packet(null, 1, new Message.MemberRecord(member(99))))));
+        for (long stream = -1; stream >= -64; stream--) handle(node, new Input.StreamClosed(stream, CloseReason.LOCAL));
+        handle(node, new Input.StreamAccepted(-100, address(7)));
+        handle(node, new Input.StreamBytes(-100, frame(packet(null, 1, new Message.MemberRecord(member(99))))));
         assertThat(node.membership().members()).contains(member(99));
     }
 }

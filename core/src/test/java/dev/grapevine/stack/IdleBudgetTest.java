@@ -12,10 +12,10 @@ class IdleBudgetTest {
 
     private long bytes;
 
-    @ParameterizedTest(name = "{0} nodes, sealed: {1}, at most {2} B/s")
+    @ParameterizedTest(name = "{0} nodes, encrypted: {1}, at most {2} B/s")
     @CsvSource({"2, false, 89", "20, false, 89", "60, false, 89", "20, true, 143"})
-    void anIdleNodeSendsOnePingAndOneAckASecondInAnyCluster(int size, boolean sealed, int most) {
-        KeyRing keys = sealed ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null;
+    void anIdleNodeSendsOnePingAndOneAckASecondInAnyCluster(int size, boolean encrypted, int maxBytesPerSecond) {
+        KeyRing keys = encrypted ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null;
         NodeNet net = new NodeNet(size, keys) {
             @Override
             void sent(int from, int to, byte[] packet) {
@@ -30,6 +30,6 @@ class IdleBudgetTest {
         double perNodeAndSecond = bytes / 100.0 / size;
         // 3 to 4 B/s of it are coordinates, sent once a minute. Sequences below 128 take a byte less, and a node's
         // phase may add one probe within the hundred seconds.
-        assertThat(perNodeAndSecond).isBetween(most - 3.0, most * 1.01);
+        assertThat(perNodeAndSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
     }
 }

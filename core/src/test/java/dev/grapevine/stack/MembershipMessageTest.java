@@ -28,11 +28,11 @@ class MembershipMessageTest {
     // Types in docs/protocols/native.md.
     private static final int PING_REQUEST = 3;
     private static final int NACK = 4;
-    private static final int ACCUSE = 5;
+    private static final int CONFIRM_REQUEST = 5;
     private static final int SYNC_REQUEST = 8;
     private static final int SYNC_SUMMARY = 9;
     private static final int SYNC_PULL = 10;
-    private static final int KNOWN = 11;
+    private static final int MEMBER_RECORD = 11;
     private static final int FAILED = 15;
 
     private static final Member FULL = new Member(
@@ -79,13 +79,13 @@ class MembershipMessageTest {
                 new Update.Alive(FULL, 255),
                 new Update.Suspect("a", 1, 2, "b", 3),
                 new Update.Failed("a", 1, 2, new FailureReport("j", List.of(), List.of(), 0, 0), 3),
-                new Update.Failed("a", 1, 2, verdict(), 0),
+                new Update.Failed("a", 1, 2, failureReport(), 0),
                 new Update.Left("a", 1, 2, "operator", 9));
     }
 
-    private static FailureReport verdict() {
+    private static FailureReport failureReport() {
         return new FailureReport(
-                "judge",
+                "reporter",
                 List.of("a", "b", "c", "d"),
                 List.of(
                         new FailureReport.Probe(ProbeType.UDP, ProbeResult.TIMEOUT, 200),
@@ -113,12 +113,12 @@ class MembershipMessageTest {
     void aMessageIsReadAsWrittenAndItsSizeIsExact(Message message) {
         ByteBuffer packet = encoded(message);
         assertThat(TypedMessage.of(message).sizeBytes()).isEqualTo(packet.remaining());
-        Message back = decoded(packet);
+        Message decoded = decoded(packet);
         assertThat(packet.hasRemaining()).isFalse();
         // Records with arrays have no value equality, so compare their bytes.
-        assertThat(back).hasSameClassAs(message);
-        assertThat(encoded(back)).isEqualTo(encoded(message));
-        assertThat(back).usingRecursiveComparison().usingOverriddenEquals().isEqualTo(message);
+        assertThat(decoded).hasSameClassAs(message);
+        assertThat(encoded(decoded)).isEqualTo(encoded(message));
+        assertThat(decoded).usingRecursiveComparison().usingOverriddenEquals().isEqualTo(message);
     }
 
     @ParameterizedTest
@@ -144,9 +144,9 @@ class MembershipMessageTest {
         int type = Wire.u8(packet);
         int length = (int) Wire.varint(packet);
         ByteBuffer longer = ByteBuffer.allocate(length + 3).put(packet).flip().limit(length + 3);
-        Message back = Message.decode(type, longer, member -> member);
-        assertThat(back).isNotNull();
-        assertThat(encoded(back)).isEqualTo(encoded(message));
+        Message decoded = Message.decode(type, longer, member -> member);
+        assertThat(decoded).isNotNull();
+        assertThat(encoded(decoded)).isEqualTo(encoded(message));
         assertThat(longer.remaining()).isEqualTo(3);
     }
 
@@ -159,7 +159,7 @@ class MembershipMessageTest {
     }
 
     @Test
-    void aProbeAndItsAnswerKeepTheIdleBudget() {
+    void aPingAndItsAckStayWithinTheIdleBudget() {
         // docs/protocols/native.md: sequences of a probe take at most two bytes.
         assertThat(TypedMessage.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
                 .isEqualTo(12);
@@ -167,7 +167,7 @@ class MembershipMessageTest {
                 .isEqualTo(4);
     }
 
-    private static void isMalformed(int type, int... body) {
+    private static void assertMalformed(int type, int... body) {
         byte[] bytes = new byte[body.length];
         for (int i = 0; i < body.length; i++) bytes[i] = (byte) body[i];
         assertThatThrownBy(() -> Message.decode(type, ByteBuffer.wrap(bytes), member -> member))
@@ -176,23 +176,23 @@ class MembershipMessageTest {
 
     @Test
     void aValueOutOfItsRangeIsMalformed() {
-        isMalformed(NACK, 0x80, 0x80, 4); // sequence 65536
-        isMalformed(ACCUSE, 0, 1, 1); // a name of no bytes
-        isMalformed(ACCUSE, 1, 'a', 255, 255, 255, 255, 255, 255, 127, 0); // generation above 48 bits
-        isMalformed(ACCUSE, 1, 'a', 0, 255, 255, 255, 255, 255, 127); // incarnation above 40 bits
-        isMalformed(KNOWN, 4, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 1, 1, 0); // no such status
-        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 0, 1, 1, 0); // port 0
-        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // the wildcard
-        // It asks a helper to write to port 0.
-        isMalformed(PING_REQUEST, 0, 0, 0, 0, 0, 4, 10, 0, 0, 1, 0, 0);
-        isMalformed(KNOWN, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // protocols 2..1
-        isMalformed(SYNC_REQUEST, 3);
-        isMalformed(SYNC_REQUEST, 9);
-        isMalformed(SYNC_SUMMARY, 4, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0); // bucket 16 of 16
-        isMalformed(SYNC_PULL, 0x81, 0x20); // 4097 tags
-        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 5); // five confirmers
-        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 7); // seven probes
-        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 3, 0, 0, 0, 0); // no such path
-        isMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 0, 6, 0, 0, 0); // no such outcome
+        assertMalformed(NACK, 0x80, 0x80, 4); // sequence 65536
+        assertMalformed(CONFIRM_REQUEST, 0, 1, 1); // a name of no bytes
+        assertMalformed(CONFIRM_REQUEST, 1, 'a', 255, 255, 255, 255, 255, 255, 127, 0); // generation above 48 bits
+        assertMalformed(CONFIRM_REQUEST, 1, 'a', 0, 255, 255, 255, 255, 255, 127); // incarnation above 40 bits
+        assertMalformed(MEMBER_RECORD, 4, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 1, 1, 0); // no such status
+        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 0, 1, 1, 0); // port 0
+        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // the wildcard
+        // Asks a relay to send to port 0.
+        assertMalformed(PING_REQUEST, 0, 0, 0, 0, 0, 4, 10, 0, 0, 1, 0, 0);
+        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // protocols 2..1
+        assertMalformed(SYNC_REQUEST, 3);
+        assertMalformed(SYNC_REQUEST, 9);
+        assertMalformed(SYNC_SUMMARY, 4, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0); // bucket 16 of 16
+        assertMalformed(SYNC_PULL, 0x81, 0x20); // 4097 tags
+        assertMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 5); // five confirmers
+        assertMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 7); // seven probes
+        assertMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 3, 0, 0, 0, 0); // no such probe type
+        assertMalformed(FAILED, 1, 'a', 0, 0, 1, 'j', 0, 1, 0, 6, 0, 0, 0); // no such probe result
     }
 }

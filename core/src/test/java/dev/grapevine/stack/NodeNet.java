@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Whole nodes in simulated time on a perfect network with a delay of a millisecond. */
+/** Complete nodes in simulated time, on a lossless network with a delay of 1 ms. */
 class NodeNet {
     static final long SECOND = 1_000_000_000L;
     private static final long DELAY_NANOS = 1_000_000;
@@ -43,10 +43,10 @@ class NodeNet {
     private record End(int node, long stream) {}
 
     final List<NodeMachine> nodes = new ArrayList<>();
-    private final PriorityQueue<Arrival> underWay = new PriorityQueue<>();
+    private final PriorityQueue<Arrival> inFlight = new PriorityQueue<>();
     private final Map<End, End> streams = new HashMap<>(); // only looked up
     private final Effects effects = new Effects();
-    int away = -1; // no packet reaches or leaves this node
+    int isolated = -1; // no packet reaches or leaves this node
     private long now;
     private long order;
 
@@ -54,7 +54,7 @@ class NodeNet {
     NodeNet(int size, @Nullable KeyRing keys) {
         for (int i = 0; i < size; i++) nodes.add(new NodeMachine(settings(i, keys), random(i)));
         for (int i = 0; i < size; i++) {
-            give(i, new Input.Tick());
+            handle(i, new Input.Tick());
             if (i > 0) command(i, new MemberCommand.Join(List.of(address(1).toString())));
         }
     }
@@ -64,7 +64,7 @@ class NodeNet {
         return settings("c", "n" + node, 1000, address(node + 1), keys, node + 1, lan);
     }
 
-    /** No tags, and rumors go by push and pull to one member in each gossip period. */
+    /** Returns settings without tags, with push-pull rumors to one peer per gossip interval. */
     static NodeSettings settings(
             String cluster,
             String name,
@@ -87,45 +87,45 @@ class NodeNet {
                 ProtocolSettings.DEFAULT);
     }
 
-    /** A node sends a packet, as a datagram or on a stream. */
+    /** Called when a node sends a packet over UDP or TCP. */
     void sent(int from, int to, byte[] packet) {}
 
-    /** A node publishes an event. */
+    /** Called when a node publishes an event. */
     void published(int node, Event event) {}
 
     void command(int node, Command command) {
-        give(node, new Input.CommandReceived(++order, command));
+        handle(node, new Input.CommandReceived(++order, command));
     }
 
     /** Sends a datagram. */
     void send(int from, int to, byte[] packet) {
-        if (isOpen(from, to)) plan(to, 1, new Input.Datagram(address(from + 1), ByteBuffer.wrap(packet)));
+        if (isReachable(from, to)) schedule(to, 1, new Input.Datagram(address(from + 1), ByteBuffer.wrap(packet)));
     }
 
     /** Sends packets on a new stream and closes it. */
     void sendByStream(int from, int to, byte[]... packets) {
         long stream = - ++order;
-        plan(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
+        schedule(to, 1, new Input.StreamAccepted(stream, address(from + 1)));
         for (byte[] packet : packets) {
             ByteBuffer frame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + packet.length);
-            plan(
+            schedule(
                     to,
                     1,
                     new Input.StreamBytes(
                             stream, frame.putInt(packet.length).put(packet).flip()));
         }
-        plan(to, 2, new Input.StreamClosed(stream, CloseReason.REMOTE));
+        schedule(to, 2, new Input.StreamClosed(stream, CloseReason.REMOTE));
     }
 
-    private boolean isOpen(int from, int to) {
-        return from != away && to != away && to >= 0 && to < nodes.size();
+    private boolean isReachable(int from, int to) {
+        return from != isolated && to != isolated && to >= 0 && to < nodes.size();
     }
 
-    private void plan(int to, int hops, Input input) {
-        underWay.add(new Arrival(now + hops * DELAY_NANOS, order++, to, input));
+    private void schedule(int to, int hops, Input input) {
+        inFlight.add(new Arrival(now + hops * DELAY_NANOS, order++, to, input));
     }
 
-    private void give(int node, Input input) {
+    private void handle(int node, Input input) {
         nodes.get(node).handle(input, now, effects);
         List<Effect> performed = new ArrayList<>();
         for (Effect effect : effects.list())
@@ -152,29 +152,29 @@ class NodeNet {
                 send(node, node(to), packet.array());
             }
             case Effect.OpenStream(long stream, Address to, long timeout) -> {
-                if (!isOpen(node, node(to))) {
-                    plan(node, 1, new Input.StreamClosed(stream, CloseReason.TIMED_OUT));
+                if (!isReachable(node, node(to))) {
+                    schedule(node, 1, new Input.StreamClosed(stream, CloseReason.TIMED_OUT));
                     return;
                 }
                 End peer = new End(node(to), - ++order);
                 streams.put(new End(node, stream), peer);
                 streams.put(peer, new End(node, stream));
-                plan(peer.node(), 1, new Input.StreamAccepted(peer.stream(), address(node + 1)));
-                plan(node, 2, new Input.StreamConnected(stream));
+                schedule(peer.node(), 1, new Input.StreamAccepted(peer.stream(), address(node + 1)));
+                schedule(node, 2, new Input.StreamConnected(stream));
             }
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
                 End peer = streams.get(new End(node, stream));
                 if (peer == null) return;
                 byte[] frame = bytes.array();
                 sent(node, peer.node(), Arrays.copyOfRange(frame, FrameDecoder.HEADER_BYTES, frame.length));
-                plan(peer.node(), 1, new Input.StreamBytes(peer.stream(), bytes));
-                plan(node, 1, new Input.StreamDrained(stream));
+                schedule(peer.node(), 1, new Input.StreamBytes(peer.stream(), bytes));
+                schedule(node, 1, new Input.StreamDrained(stream));
             }
             case Effect.CloseStream(long stream) -> {
                 End peer = streams.remove(new End(node, stream));
-                plan(node, 1, new Input.StreamClosed(stream, CloseReason.LOCAL));
+                schedule(node, 1, new Input.StreamClosed(stream, CloseReason.LOCAL));
                 if (peer != null && streams.remove(peer) != null)
-                    plan(peer.node(), 1, new Input.StreamClosed(peer.stream(), CloseReason.REMOTE));
+                    schedule(peer.node(), 1, new Input.StreamClosed(peer.stream(), CloseReason.REMOTE));
             }
             case Effect.Publish(Event event) -> published(node, event);
             default -> {}
@@ -189,7 +189,7 @@ class NodeNet {
         long until = now + nanos;
         while (true) {
             int due = -1;
-            long next = underWay.isEmpty() ? Long.MAX_VALUE : underWay.peek().atNanos();
+            long next = inFlight.isEmpty() ? Long.MAX_VALUE : inFlight.peek().atNanos();
             for (int i = 0; i < nodes.size(); i++) {
                 if (nodes.get(i).nextDeadlineNanos() >= next) continue;
                 next = nodes.get(i).nextDeadlineNanos();
@@ -198,10 +198,10 @@ class NodeNet {
             if (next > until) break;
             now = Math.max(now, next);
             if (due >= 0) {
-                give(due, new Input.Tick());
+                handle(due, new Input.Tick());
             } else {
-                Arrival arrival = underWay.remove();
-                give(arrival.to(), arrival.input());
+                Arrival arrival = inFlight.remove();
+                handle(arrival.to(), arrival.input());
             }
         }
         now = until;

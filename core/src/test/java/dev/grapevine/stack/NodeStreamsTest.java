@@ -40,8 +40,8 @@ class NodeStreamsTest {
     private final List<String> reports = new ArrayList<>();
     private final Effects effects = new Effects();
     private final Envelope envelope = new Envelope("c", null, 1);
-    private final PeerSessions contacts = new PeerSessions(envelope, Long.MAX_VALUE);
-    private final PacketWriter writer = new PacketWriter(envelope, contacts, new UpdateQueue(), () -> 1);
+    private final PeerSessions sessions = new PeerSessions(envelope, Long.MAX_VALUE);
+    private final PacketWriter writer = new PacketWriter(envelope, sessions, new UpdateQueue(), () -> 1);
     private final NodeStreams streams = new NodeStreams(
             new NodeStreams.Receiver() {
                 @Override
@@ -51,8 +51,8 @@ class NodeStreamsTest {
                 }
 
                 @Override
-                public void onProbeStream(Membership.Input outcome) {
-                    if (outcome
+                public void onProbeStream(Membership.Input input) {
+                    if (input
                             instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
                         reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
                 }
@@ -72,7 +72,7 @@ class NodeStreamsTest {
 
     private List<Effect> at(long nowNanos, Runnable input) {
         effects.clear();
-        contacts.begin(nowNanos, effects, SELF, 1);
+        sessions.begin(nowNanos, effects, SELF, 1);
         writer.begin(effects);
         streams.begin(nowNanos, effects, SELF);
         input.run();
@@ -92,7 +92,7 @@ class NodeStreamsTest {
         assertThat(sent)
                 .hasSize(3)
                 .allMatch(effect -> effect instanceof Effect.WriteStream write && write.stream() == 1);
-        assertThat(types(sent.get(0))).as("what opens a stream is small").isEmpty();
+        assertThat(types(sent.get(0))).as("the first packet is empty").isEmpty();
         assertThat(types(sent.get(1))).containsExactly(11, TYPE); // the sender, then the message
         assertThat(types(sent.get(2))).containsExactly(TYPE);
         assertThat(at(3, () -> send(30, true))).hasSize(1);
@@ -170,7 +170,7 @@ class NodeStreamsTest {
     }
 
     @Test
-    void strangersGetFewStreamsForAShortTimeAndMembersKeepTheirs() {
+    void unauthenticatedStreamsAreLimitedInNumberAndTime() {
         at(0, () -> streams.accepted(-1, PEER));
         at(0, () -> streams.bytes(-1, frame(0)));
         int closed = 0;
@@ -178,12 +178,12 @@ class NodeStreamsTest {
             long stream = id;
             closed += at(1, () -> streams.accepted(stream, address(9))).size();
         }
-        assertThat(closed).as("the oldest strangers make room").isEqualTo(999 - 256);
+        assertThat(closed).as("the oldest unauthenticated streams are evicted").isEqualTo(999 - 256);
         // A new member still gets a stream.
         at(2, () -> streams.accepted(-1_001, PEER));
         assertThat(at(2, () -> streams.bytes(-1_001, frame(0)))).isEmpty();
         assertThat(at(2, () -> streams.bytes(-1_001, frame(100_000)))).isEmpty();
-        // A stranger cannot keep a stream open with a byte now and then.
+        // An unauthenticated peer cannot keep a stream open by trickling bytes.
         at(2 * SECOND, () -> streams.bytes(-1_000, ByteBuffer.wrap(new byte[1])));
         List<Effect> late = List.copyOf(at(1 + 3 * SECOND, streams::tick));
         assertThat(late).hasSize(255).contains(new Effect.CloseStream(-1_000));
@@ -191,14 +191,14 @@ class NodeStreamsTest {
     }
 
     @Test
-    void aStrangerThatAnnouncesALargePacketIsCutOffAtOnce() {
+    void anUnauthenticatedStreamThatDeclaresALargePacketIsClosed() {
         at(0, () -> streams.accepted(-1, PEER));
         ByteBuffer large = ByteBuffer.allocate(4).putInt(1 << 20).flip();
         assertThat(closes(at(0, () -> streams.bytes(-1, large)), -1)).isTrue();
     }
 
     @Test
-    void aFailedStreamIsReportedToItsProbeUnlessItWasAnswered() {
+    void aFailedStreamIsReportedToItsProbeUnlessItWasAcked() {
         at(0, () -> streams.open(PEER, 7, new Message.Ping(7, 0, 0), SECOND));
         at(0, () -> streams.closed(1, CloseReason.TIMED_OUT));
         at(0, () -> streams.open(PEER, 8, new Message.Ping(8, 0, 0), SECOND));

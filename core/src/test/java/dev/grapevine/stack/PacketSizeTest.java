@@ -15,27 +15,29 @@ class PacketSizeTest {
     private static final int NODES = 80;
     private static final int LAST = NODES - 1;
 
-    /** The join waits for a proof of the address, with as much news as fits a packet; then an introduction goes before it. */
+    /**
+     * The join is buffered during address validation, filled up with piggybacked updates; a handshake then precedes it.
+     */
     @ParameterizedTest(name = "with a key: {0}")
     @ValueSource(booleans = {false, true})
-    void aJoinWithMuchNewsFitsAPacket(boolean sealed) {
-        int[] most = {0};
-        NodeNet net = new NodeNet(NODES, sealed ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null) {
+    void aJoinWithManyPiggybackedUpdatesFitsInAPacket(boolean encrypted) {
+        int[] maxBytes = {0};
+        NodeNet net = new NodeNet(NODES, encrypted ? KeyRing.of(new byte[KeyRing.KEY_BYTES]) : null) {
             @Override
             void send(int from, int to, byte[] packet) {
-                most[0] = Math.max(most[0], packet.length);
+                maxBytes[0] = Math.max(maxBytes[0], packet.length);
                 super.send(from, to, packet);
             }
         };
-        net.away = LAST;
+        net.isolated = LAST;
         net.run(10 * NodeNet.SECOND);
         for (int i = 0; i < LAST; i++) // of different length, so that they fill a packet to its last bytes
-        net.command(i, new MemberCommand.SetTags(Tags.of(Map.of("news", "x".repeat(i % 20)))));
+        net.command(i, new MemberCommand.SetTags(Tags.of(Map.of("pad_", "x".repeat(i % 20)))));
         net.run(NodeNet.SECOND / 3);
-        net.away = -1;
+        net.isolated = -1;
         for (int i = 0; i < LAST; i++)
             net.command(i, new MemberCommand.Join(List.of(address(NODES).toString())));
         net.run(NodeNet.SECOND);
-        assertThat(most[0]).isBetween(1_370, 1_400);
+        assertThat(maxBytes[0]).isBetween(1_370, 1_400);
     }
 }

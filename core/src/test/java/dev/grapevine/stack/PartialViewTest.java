@@ -2,6 +2,7 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with partial views, packet by packet. */
 class PartialViewTest {
-    private static final int VIEWS = 18; // the type in docs/protocols/native.md
+    private static final int OVERLAY = 18; // the type in docs/protocols/native.md
 
     private static final List<HyParView.Message> SAMPLES = List.of(
             new HyParView.Message.Join(),
@@ -59,9 +60,9 @@ class PartialViewTest {
     }
 
     private static byte[] bytes(HyParView.Message message) {
-        Message around = new Message.Overlay(member(1), message);
-        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(around).sizeBytes());
-        TypedMessage.of(around).put(bytes);
+        Message wrapped = new Message.Overlay(member(1), message);
+        ByteBuffer bytes = ByteBuffer.allocate(TypedMessage.of(wrapped).sizeBytes());
+        TypedMessage.of(wrapped).put(bytes);
         assertThat(bytes.hasRemaining()).isFalse();
         return Arrays.copyOfRange(bytes.array(), 2, bytes.capacity());
     }
@@ -71,15 +72,15 @@ class PartialViewTest {
     }
 
     /** Passes a peer's message to the node and returns the node's HyParView messages to that peer. */
-    private List<HyParView.Message> give(int from, Message message) {
+    private List<HyParView.Message> receive(int from, Message message) {
         Envelope envelope = new Envelope("c", null, 1);
-        if (message instanceof Message.Join) Newcomer.prove(node, envelope, address(from), effects);
+        if (message instanceof Message.Join) TestHandshake.validate(node, envelope, address(from), effects);
         ByteBuffer packet = ByteBuffer.allocate(2048);
         envelope.beginPacket(packet);
         TypedMessage.of(message).put(packet);
         envelope.finishPacket(packet, 0);
         node.handle(new Input.Datagram(address(from), packet.flip()), 1, effects);
-        List<HyParView.Message> answers = new ArrayList<>();
+        List<HyParView.Message> replies = new ArrayList<>();
         for (Effect effect : effects.list()) {
             if (!(effect instanceof Effect.SendDatagram(Address to, ByteBuffer sent)) || !to.equals(address(from)))
                 continue;
@@ -87,14 +88,14 @@ class PartialViewTest {
             while (body.hasRemaining()) {
                 int type = Wire.u8(body);
                 int length = (int) Wire.varint(body);
-                ByteBuffer one = body.slice(body.position(), length);
-                if (type < 32 && Message.decode(type, one, member -> member) instanceof Message.Overlay views)
-                    answers.add(views.message());
+                ByteBuffer fields = body.slice(body.position(), length);
+                if (type < 32 && Message.decode(type, fields, member -> member) instanceof Message.Overlay overlay)
+                    replies.add(overlay.message());
                 body.position(body.position() + length);
             }
         }
         effects.clear();
-        return answers;
+        return replies;
     }
 
     private List<Address> neighbors() {
@@ -102,64 +103,65 @@ class PartialViewTest {
     }
 
     @Test
-    void aNodeLinksToAJoinerAndCutsAStrangersLink() {
-        assertThat(give(2, new Message.Join(member(2), address(1))))
+    void aNodeLinksToAJoinerAndDisconnectsAOneSidedLink() {
+        assertThat(receive(2, new Message.Join(member(2), address(1))))
                 .contains(new HyParView.Message.NeighborReply(true));
         assertThat(neighbors()).containsExactly(address(2));
-        assertThat(give(2, new Message.Ping(1, 0, 5))).isEmpty();
-        assertThat(give(3, new Message.Ping(1, 0, 5))).containsExactly(new HyParView.Message.Disconnect());
-        assertThat(give(3, new Message.Ping(1, 0, 0))).isEmpty();
+        assertThat(receive(2, new Message.Ping(1, 0, 5))).isEmpty();
+        assertThat(receive(3, new Message.Ping(1, 0, 5))).containsExactly(new HyParView.Message.Disconnect());
+        assertThat(receive(3, new Message.Ping(1, 0, 0))).isEmpty();
     }
 
     @Test
     void aNodeWithoutNeighboursTriesEverySender() {
-        assertThat(give(2, new Message.Ping(1, 0, 0))).contains(new HyParView.Message.Neighbor(true));
+        assertThat(receive(2, new Message.Ping(1, 0, 0))).contains(new HyParView.Message.Neighbor(true));
     }
 
     @Test
     void endlessJoinsFillOnlyTheViews() {
-        for (int i = 2; i < 5000; i++) give(i, new Message.Join(member(i), address(1)));
+        for (int i = 2; i < 5000; i++) receive(i, new Message.Join(member(i), address(1)));
         assertThat(neighbors()).hasSize(5);
         assertThat(node.membership().passiveView()).hasSize(30);
     }
 
     @Test
     void anotherProcessAtANeighboursAddressIsNotThatNeighbour() {
-        give(2, new Message.Join(member(2), address(1)));
-        Member heir = new Member("heir", 9, 0, Status.ALIVE, address(2), Tags.NONE, 1, 1);
-        give(2, new Message.MemberRecord(heir));
+        receive(2, new Message.Join(member(2), address(1)));
+        Member successor = new Member("successor", 9, 0, Status.ALIVE, address(2), Tags.NONE, 1, 1);
+        receive(2, new Message.MemberRecord(successor));
         assertThat(node.membership().member("m2")).isNull();
-        give(2, new Message.Join(heir, address(1)));
-        assertThat(node.membership().member("heir")).isEqualTo(heir);
+        receive(2, new Message.Join(successor, address(1)));
+        assertThat(node.membership().member("successor")).isEqualTo(successor);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
     void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
         RandomGenerator random = random(Long.getLong("grapevine.seed", seed));
-        int good = 0;
-        for (int i = 0; i < 50_000; i++) {
+        int runs = TestRuns.size(10_000, 50_000);
+int valid = 0;
+        for (int i = 0; i < runs; i++) {
             byte[] bytes = bytes(SAMPLES.get(random.nextInt(SAMPLES.size())));
             for (int flips = random.nextInt(4); flips > 0; flips--)
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             if (random.nextInt(4) == 0) bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
             try {
-                Message message = Message.decode(VIEWS, ByteBuffer.wrap(bytes), member -> member);
+                Message message = Message.decode(OVERLAY, ByteBuffer.wrap(bytes), member -> member);
                 ByteBuffer again = ByteBuffer.allocate(1_000);
                 TypedMessage.of(message).put(again);
                 Wire.varint(again.flip().position(1));
-                assertThat(Message.decode(VIEWS, again, member -> member)).isEqualTo(message);
-                good++;
+                assertThat(Message.decode(OVERLAY, again, member -> member)).isEqualTo(message);
+                valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();
             }
         }
-        assertThat(good).isBetween(100, 49_000);
+        assertThat(valid).isBetween(100, runs * 49 / 50);
     }
 
     @Test
     void aBadPacketIsCountedAndChangesNothing() {
-        give(2, new Message.Join(member(2), address(1)));
+        receive(2, new Message.Join(member(2), address(1)));
         node.handle(new Input.Datagram(address(9), ByteBuffer.wrap(new byte[] {1, 2, 3})), 2, effects);
         assertThat(effects.list()).isEmpty();
         long bad = 0;

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** Random faults and writes, drawn from the cluster's random generator. The cluster checks itself after each event. */
+/**
+ * Random faults and writes, drawn from the cluster's random generator. The cluster checks its invariants after each
+ * event.
+ */
 final class Chaos {
-    private static final long PERIOD = 100_000_000L;
+    private static final long INTERVAL = 100_000_000L;
 
     private Chaos() {}
 
@@ -20,19 +23,19 @@ final class Chaos {
         StateKey key = key(cluster, node, keys);
         Entry known = cluster.nodes[node].store().get(key);
         // Sometimes the author has seen less than the node.
-        VersionVector context = key.isShared() && known != null && random.nextInt(3) == 0 ? older(known, random) : null;
+        VersionVector context = key.isShared() && known != null && random.nextInt(3) == 0 ? olderContext(known, random) : null;
         int before = cluster.updates.size();
         if (random.nextInt(3) == 0) cluster.write(node, key, null, context);
         else cluster.write(node, key, value(random), context);
         if (cluster.updates.size() == before || random.nextInt(4) != 0) return;
-        LocalWrite update = cluster.updates.getLast();
-        if (update.version() > 0) cluster.await(node, update, random.nextInt(3) - 1);
+        LocalWrite write = cluster.updates.getLast();
+        if (write.version() > 0) cluster.await(node, write, random.nextInt(3) - 1);
     }
 
     private static StateKey key(StateCluster cluster, int node, int keys) {
         String name = "k" + cluster.random().nextInt(keys);
         return switch (cluster.random().nextInt(3)) {
-            case 0 -> cluster.fact(node, name);
+            case 0 -> cluster.nodeStateKey(node, name);
             case 1 -> StateKey.shared(Namespaces.multiValueMap("x"), name);
             default -> StateKey.shared(Namespaces.lwwMap("x"), name);
         };
@@ -46,7 +49,7 @@ final class Chaos {
         return large;
     }
 
-    private static VersionVector older(Entry known, RandomGenerator random) {
+    private static VersionVector olderContext(Entry known, RandomGenerator random) {
         VersionVector seen = VersionVector.EMPTY;
         for (Sibling each : known.siblings()) if (random.nextBoolean()) seen = seen.with(each.origin(), each.version());
         return seen;
@@ -54,8 +57,8 @@ final class Chaos {
 
     /** Runs some time with faults, then without any until all nodes agree. */
     static StateCluster run(int nodes, long seed, int rounds) {
-        StateSettings settings = StateCluster.settings(PERIOD, seed % 3 == 0 ? 20_000 : 1 << 20);
-        int spare = (int) (seed % 3); // pasts are forgotten early, so that this happens often
+        StateSettings settings = StateCluster.settings(INTERVAL, seed % 3 == 0 ? 20_000 : 1 << 20);
+        int spare = (int) (seed % 3); // prune version vectors early, so that it happens often
         StateCluster cluster = new StateCluster(
                 settings,
                 seed,
@@ -64,8 +67,8 @@ final class Chaos {
         RandomGenerator random = cluster.random();
         cluster.loss = random.nextDouble() * 0.5;
         cluster.duplicates = random.nextDouble() * 0.2;
-        cluster.mostNanos = 1_000_000 + random.nextLong(2 * PERIOD);
-        for (int i = 0; i < nodes; i++) cluster.driftMillis[i] = random.nextLong(200_000) - 100_000;
+        cluster.maxDelayNanos = 1_000_000 + random.nextLong(2 * INTERVAL);
+        for (int i = 0; i < nodes; i++) cluster.skewMillis[i] = random.nextLong(200_000) - 100_000;
         List<Snapshot> disks = new ArrayList<>();
         for (int i = 0; i < nodes; i++) disks.add(Stores.snapshot(new StateStore()));
         for (int round = 0; round < rounds; round++) {
@@ -87,7 +90,7 @@ final class Chaos {
                 }
                 default -> {}
             }
-            cluster.runFor(random.nextLong(8 * PERIOD));
+            cluster.runFor(random.nextLong(8 * INTERVAL));
         }
         cluster.loss = 0;
         cluster.heal();

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -11,13 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The laws of merging, tested on entries that real nodes can produce. Every collection consists of entries. */
+/** The CRDT laws of merging, tested on entries that real nodes can produce. */
 class EntryTest {
     private static final List<Origin> ORIGINS = List.of(Origin.writer(1), Origin.writer(2), Origin.writer(3));
 
     static LongStream seeds() {
-        Long one = Long.getLong("grapevine.seed");
-        return one == null ? LongStream.range(0, 500) : LongStream.of(one);
+        return TestRuns.seeds(100, 500);
     }
 
     private static RandomGenerator random(long seed) {
@@ -89,7 +89,7 @@ class EntryTest {
     }
 
     @Test
-    void aWriteSurvivesARemovalThatDidNotSeeIt() {
+    void aWriteSurvivesAConcurrentDelete() {
         Entry a =
                 Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
         Entry removed = a.afterDelete(a.context(), ORIGINS.get(1), 1);
@@ -99,7 +99,7 @@ class EntryTest {
     }
 
     @Test
-    void theLargestHybridTimeIsTheLatest() {
+    void theHybridClockFollowsPeersButIgnoresTheFarFuture() {
         HybridClock slow = new HybridClock();
         HybridClock fast = new HybridClock();
         slow.wallClock(1_000_000);
@@ -108,8 +108,8 @@ class EntryTest {
         slow.observe(first);
         assertThat(slow.next()).isGreaterThan(first);
         fast.wallClock(9_000_000);
-        long absurd = fast.next();
-        slow.observe(absurd);
-        assertThat(slow.next()).isLessThan(absurd);
+        long farFuture = fast.next();
+        slow.observe(farFuture);
+        assertThat(slow.next()).isLessThan(farFuture);
     }
 }

@@ -21,7 +21,7 @@ class FlowControlTest {
     }
 
     private void burst(StateCluster cluster, int node, int writes) {
-        for (int i = 0; i < writes; i++) cluster.put(node, cluster.fact(node, "k" + keys++), new byte[1000]);
+        for (int i = 0; i < writes; i++) cluster.put(node, cluster.nodeStateKey(node, "k" + keys++), new byte[1000]);
     }
 
     @ParameterizedTest(name = "{0} writers, {1} writes each")
@@ -44,7 +44,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aNodeThatLosesItsPeersMakesItsWaitingWrites() {
+    void aNodeThatLosesItsPeersAppliesItsQueuedWrites() {
         StateCluster cluster = cluster(3, 1 << 20);
         burst(cluster, 0, 11_000);
         cluster.runFor(5 * SECOND);
@@ -61,10 +61,10 @@ class FlowControlTest {
         StateCluster cluster = cluster(nodes, 16 << 10);
         burst(cluster, 0, 3000);
         cluster.runFor(30 * SECOND);
-        int made = cluster.updates.size();
+        int applied = cluster.updates.size();
         burst(cluster, 0, 3000);
         cluster.runFor(60 * SECOND);
         assertThat(cluster.isConverged()).isFalse();
-        assertThat(cluster.updates.size() - made).isLessThan(60);
+        assertThat(cluster.updates.size() - applied).isLessThan(60);
     }
 }

@@ -8,67 +8,66 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The true history, kept apart from the protocol: every write and removal by its dot, and which dots each one replaced,
- * directly or through others. It judges whether a node has an update, and whether it shows a value that it should know
- * to be gone.
+ * The test oracle: every write and delete by its dot, and which dots each one overwrote, directly or transitively. It
+ * decides whether a node has an update, and whether it shows a value that it should know is deleted.
  */
 final class History {
     record Dot(Origin origin, long version) {}
 
-    private final Map<Dot, StateKey> made = new LinkedHashMap<>();
+    private final Map<Dot, StateKey> keys = new LinkedHashMap<>();
     private final Map<Dot, Set<Dot>> replacedBy = new HashMap<>(); // a write, and later ones whose authors saw it
-    private final Set<Dot> removals = new HashSet<>();
+    private final Set<Dot> deletes = new HashSet<>();
 
-    /** Records a write; {@code before} is the entry at the node, {@code seen} what its author had seen. */
-    void wrote(LocalWrite update, Entry before, boolean removal) {
-        Dot dot = new Dot(update.origin(), update.version());
-        made.put(dot, update.key());
-        if (removal) removals.add(dot);
+    /** Records a write; {@code before} holds the values that it overwrites. */
+    void recordWrite(LocalWrite write, Entry before, boolean delete) {
+        Dot dot = new Dot(write.origin(), write.version());
+        keys.put(dot, write.key());
+        if (delete) deletes.add(dot);
         for (Sibling each : before.siblings())
             replacedBy
-                    .computeIfAbsent(new Dot(each.origin(), each.version()), none -> new HashSet<>())
+                    .computeIfAbsent(new Dot(each.origin(), each.version()), absent -> new HashSet<>())
                     .add(dot);
     }
 
-    /** Records a removal of lost bytes; {@code after} is the resulting entry. */
-    void gaveUp(LocalWrite removal, Entry after) {
-        Dot dot = new Dot(removal.origin(), removal.version());
-        Set<Dot> shown = new HashSet<>();
-        for (Sibling each : after.siblings()) shown.add(new Dot(each.origin(), each.version()));
-        made.forEach((each, key) -> {
-            if (key.equals(removal.key())
-                    && after.context().covers(each.origin(), each.version())
-                    && !shown.contains(each))
-                replacedBy.computeIfAbsent(each, none -> new HashSet<>()).add(dot);
+    /** Records the delete of a lost large value; {@code after} is the resulting entry. */
+    void recordLoss(LocalWrite delete, Entry after) {
+        Dot dot = new Dot(delete.origin(), delete.version());
+        Set<Dot> visible = new HashSet<>();
+        for (Sibling item : after.siblings()) visible.add(new Dot(item.origin(), item.version()));
+        keys.forEach((item, key) -> {
+            if (key.equals(delete.key())
+                    && after.context().covers(item.origin(), item.version())
+                    && !visible.contains(item))
+                replacedBy.computeIfAbsent(item, absent -> new HashSet<>()).add(dot);
         });
-        made.put(dot, removal.key());
-        removals.add(dot);
+        keys.put(dot, delete.key());
+        deletes.add(dot);
     }
 
-    /** For each key, the writes that nobody replaced: what all nodes must show in the end. */
-    Map<StateKey, Set<Dot>> standing() {
-        Map<StateKey, Set<Dot>> standing = new TreeMap<>();
-        made.forEach((dot, key) -> {
-            if (!removals.contains(dot) && !replacedBy.containsKey(dot))
-                standing.computeIfAbsent(key, none -> new HashSet<>()).add(dot);
+    /** Returns each key's writes that were never overwritten, which all nodes must eventually show. */
+    Map<StateKey, Set<Dot>> surviving() {
+        Map<StateKey, Set<Dot>> surviving = new TreeMap<>();
+        keys.forEach((dot, key) -> {
+            if (!deletes.contains(dot) && !replacedBy.containsKey(dot))
+                surviving.computeIfAbsent(key, absent -> new HashSet<>()).add(dot);
         });
-        return standing;
+        return surviving;
     }
 
     /** The visible entries of a store, in the same form. */
-    static Map<StateKey, Set<Dot>> shown(StateStore store) {
-        Map<StateKey, Set<Dot>> shown = new TreeMap<>();
+    static Map<StateKey, Set<Dot>> visible(StateStore store) {
+        Map<StateKey, Set<Dot>> visible = new TreeMap<>();
         store.entries().forEach((key, entry) -> {
             for (Sibling each : entry.siblings())
                 if (!each.value().isDelete())
-                    shown.computeIfAbsent(key, none -> new HashSet<>()).add(new Dot(each.origin(), each.version()));
+                    visible.computeIfAbsent(key, absent -> new HashSet<>()).add(new Dot(each.origin(), each.version()));
         });
-        return shown;
+        return visible;
     }
 
     /** Whether a store shows the update's value or a later one, or has removed it. */
-    boolean has(StateStore store, LocalWrite update) {
-        return has(store, update.key(), new Dot(update.origin(), update.version()), new HashSet<>());
+    boolean has(StateStore store, LocalWrite write) {
+        return has(store, write.key(), new Dot(write.origin(), write.version()), new HashSet<>());
     }
 
     private boolean has(StateStore store, StateKey key, Dot dot, Set<Dot> visited) {
@@ -80,27 +79,30 @@ final class History {
             // Replaced: the value was here and is gone.
             if (entry.context().covers(dot.origin(), dot.version())) return true;
         }
-        // A forgotten removal leaves no trace, so check that the removed values are gone.
-        if (removals.contains(dot)) return entry == null || !showsReplacedBy(entry, dot);
+        // A collected tombstone leaves no trace, so check that the deleted values are gone.
+        if (deletes.contains(dot)) return entry == null || !showsReplacedBy(entry, dot);
         for (Dot next : replacedBy.getOrDefault(dot, Set.of())) if (has(store, key, next, visited)) return true;
         return false;
     }
 
-    private boolean showsReplacedBy(Entry entry, Dot removal) {
+    private boolean showsReplacedBy(Entry entry, Dot delete) {
         for (Sibling each : entry.siblings())
             if (replacedBy
                     .getOrDefault(new Dot(each.origin(), each.version()), Set.of())
-                    .contains(removal)) return true;
+                    .contains(delete)) return true;
         return false;
     }
 
-    /** A value that a store shows although it claims to have seen the replacement; null if there is none. */
-    String zombie(StateStore store) {
-        for (Map.Entry<StateKey, Entry> each : store.entries().entrySet())
-            for (Sibling sibling : each.getValue().siblings())
-                for (Dot by : replacedBy.getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of()))
-                    if (store.visibleVersion(by.origin()) >= by.version())
-                        return each.getKey() + " shows " + sibling + ", which " + by + " replaced";
+    /**
+     * Describes a resurrected value: one that a store shows although it has seen its replacement. Empty if there is
+     * none.
+     */
+    String findResurrected(StateStore store) {
+        for (Map.Entry<StateKey, Entry> entry : store.entries().entrySet())
+            for (Sibling sibling : entry.getValue().siblings())
+                for (Dot replacement : replacedBy.getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of()))
+                    if (store.visibleVersion(replacement.origin()) >= replacement.version())
+                        return entry.getKey() + " shows " + sibling + ", which " + replacement + " replaced";
         return "";
     }
 }

@@ -23,7 +23,7 @@ final class ScuttlebuttModel {
      * The state at the end of a second: the age of the oldest missing update, the mean over stale pairs, and the share
      * of such pairs.
      */
-    record Second(int at, double maxStaleness, double meanStaleness, double staleShare) {}
+    record Second(int at, double maxStaleness, double meanStaleness, double staleFraction) {}
 
     private record Delta(int owner, int version, int rank, int depth) {}
 
@@ -34,7 +34,7 @@ final class ScuttlebuttModel {
     private final SplittableRandom random;
     private final int[][] prefix; // [reader][owner]
     private final List<List<Integer>> keyOf = new ArrayList<>(); // per owner, the key of each version
-    private final List<List<Integer>> madeAt = new ArrayList<>();
+    private final List<List<Integer>> writtenAt = new ArrayList<>();
 
     ScuttlebuttModel(int nodes, int keys, int mtu, Order order, long seed) {
         this.nodes = nodes;
@@ -45,7 +45,7 @@ final class ScuttlebuttModel {
         prefix = new int[nodes][nodes];
         for (int i = 0; i < nodes; i++) {
             keyOf.add(new ArrayList<>());
-            madeAt.add(new ArrayList<>());
+            writtenAt.add(new ArrayList<>());
         }
     }
 
@@ -57,7 +57,7 @@ final class ScuttlebuttModel {
             for (int node = 0; node < nodes; node++)
                 for (int i = 0; i < rate; i++) {
                     keyOf.get(node).add(random.nextInt(keys));
-                    madeAt.get(node).add(now);
+                    writtenAt.get(node).add(now);
                     prefix[node][node]++;
                 }
             int[][] before = new int[nodes][];
@@ -68,7 +68,7 @@ final class ScuttlebuttModel {
                 send(before[node], before[peer], prefix[peer]);
                 send(before[peer], before[node], prefix[node]);
             }
-            seconds.add(look(now + 1));
+            seconds.add(measure(now + 1));
         }
         return seconds;
     }
@@ -92,18 +92,18 @@ final class ScuttlebuttModel {
                 ? Comparator.comparingInt(Delta::rank)
                 : Comparator.comparingInt(Delta::depth).reversed();
         deltas.sort(first.thenComparingInt(Delta::owner).thenComparingInt(Delta::version));
-        for (Delta each : deltas.subList(0, Math.min(mtu, deltas.size())))
-            to[each.owner()] = Math.max(to[each.owner()], each.version());
+        for (Delta delta : deltas.subList(0, Math.min(mtu, deltas.size())))
+            to[delta.owner()] = Math.max(to[delta.owner()], delta.version());
     }
 
-    private Second look(int now) {
+    private Second measure(int now) {
         double max = 0;
         double sum = 0;
         int stale = 0;
         for (int[] known : prefix)
             for (int owner = 0; owner < nodes; owner++) {
                 if (known[owner] >= prefix[owner][owner]) continue;
-                double age = now - madeAt.get(owner).get(known[owner]);
+                double age = now - writtenAt.get(owner).get(known[owner]);
                 max = Math.max(max, age);
                 sum += age;
                 stale++;
@@ -114,10 +114,10 @@ final class ScuttlebuttModel {
     /** The mean over some seconds of the largest staleness, the mean staleness, and the stale share. */
     static double[] mean(List<Second> seconds, int from, int to) {
         double[] sums = new double[3];
-        for (Second each : seconds.subList(from, to)) {
-            sums[0] += each.maxStaleness() / (to - from);
-            sums[1] += each.meanStaleness() / (to - from);
-            sums[2] += each.staleShare() / (to - from);
+        for (Second second : seconds.subList(from, to)) {
+            sums[0] += second.maxStaleness() / (to - from);
+            sums[1] += second.meanStaleness() / (to - from);
+            sums[2] += second.staleFraction() / (to - from);
         }
         return sums;
     }

@@ -26,31 +26,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas in simulated time. Their messages travel as bytes. Datagrams are lost, repeated and reordered. Streams keep
- * their order and break if their ends cannot reach each other. Each node learns of membership changes late and at a
- * different time.
+ * Replicas in simulated time. Their messages travel as bytes. Datagrams are lost, duplicated and reordered. Streams
+ * preserve order and lose their messages across a partition. Each node learns of membership changes after its own
+ * random delay.
  */
 final class StateCluster {
     static final long SECOND = 1_000_000_000L;
 
-    private sealed interface Happening {
+    private sealed interface SimEvent {
         long at();
 
         long order();
 
-        record Wake(long at, long order, int node, int life) implements Happening {}
+        record Tick(long at, long order, int node, int generation) implements SimEvent {}
 
-        record Carry(long at, long order, int from, int to, byte[] bytes, boolean stream) implements Happening {}
+        record Delivery(long at, long order, int from, int to, byte[] bytes, boolean stream) implements SimEvent {}
 
-        record Members(long at, long order, int node) implements Happening {}
+        record MembershipUpdate(long at, long order, int node) implements SimEvent {}
     }
 
-    /** A wait that ended. */
-    record Seen(int node, LocalWrite update, int wanted, ReplicationProgress seen) {}
+    /** A completed replication wait. */
+    record CompletedWait(int node, LocalWrite update, int wanted, ReplicationProgress progress) {}
 
     final History history = new History();
-    final List<Seen> seen = new ArrayList<>();
-    final List<String> refusals = new ArrayList<>();
+    final List<CompletedWait> completedWaits = new ArrayList<>();
+    final List<String> rejections = new ArrayList<>();
     final List<StateEvent> published = new ArrayList<>();
     final List<LocalWrite> updates = new ArrayList<>();
     final StateReplica[] nodes;
@@ -65,26 +65,26 @@ final class StateCluster {
     long messages;
     double loss;
     double duplicates;
-    long leastNanos = 200_000;
-    long mostNanos = 5_000_000;
+    long minDelayNanos = 200_000;
+    long maxDelayNanos = 5_000_000;
     long membershipNanos = SECOND / 2; // until all nodes know of a change
-    long[] driftMillis;
+    long[] skewMillis;
     boolean checking = true;
     boolean freshNames; // each process has a new name
     int datagramBytes = 1200;
-    int seeking = -1; // a node that has yet to meet the cluster
+    int joining = -1; // a node that has not reached the cluster yet
 
     private final RandomGenerator random;
-    private final PriorityQueue<Happening> agenda =
-            new PriorityQueue<>(Comparator.comparingLong(Happening::at).thenComparingLong(Happening::order));
-    private final Map<Long, StateCommand> asked = new HashMap<>();
+    private final PriorityQueue<SimEvent> queue =
+            new PriorityQueue<>(Comparator.comparingLong(SimEvent::at).thenComparingLong(SimEvent::order));
+    private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
     private final Map<Long, Entry> before = new HashMap<>();
-    private final Map<String, Long> newest = new HashMap<>(); // newest published version of each owner's facts
-    private final Place[] places;
-    private final long[] wake;
+    private final Map<String, Long> newest = new HashMap<>(); // newest published version of each owner's node state
+    private final NodeContext[] contexts;
+    private final long[] tickNanos;
     private final long[] checked; // what a node had at the last check
-    private final int[] lives;
-    private final int[][] livesKnown; // the generations that each node knows
+    private final int[] generations;
+    private final int[][] knownGenerations; // the generations that each node knows
     private final Map<Long, Long> streamFreeNanos = new HashMap<>();
     private long order;
     private long id;
@@ -104,14 +104,14 @@ final class StateCluster {
         storedBytes = new long[size];
         up = new boolean[size];
         group = new int[size];
-        places = new Place[size];
-        wake = new long[size];
+        contexts = new NodeContext[size];
+        tickNanos = new long[size];
         checked = new long[size];
-        lives = new int[size];
-        livesKnown = new int[size][];
-        driftMillis = new long[size];
+        generations = new int[size];
+        knownGenerations = new int[size][];
+        skewMillis = new long[size];
         for (int i = 0; i < size; i++) start(i, stores.get(i));
-        for (int i = 0; i < size; i++) tellMembers(i);
+        for (int i = 0; i < size; i++) updateMembers(i);
     }
 
     /** Settings with an exchange in each period and a heartbeat every ten seconds. */
@@ -132,13 +132,13 @@ final class StateCluster {
     /** Starts a new process of a node with the contents of {@code store}. */
     void start(int node, StateStore store) {
         RandomGenerator own = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
-        lives[node]++;
-        String name = "n" + (100 + node) + (freshNames ? "-" + lives[node] : "");
-        nodes[node] = new StateReplica(name, lives[node], settings, own, store);
-        Member self = new Member(name, lives[node], 0, Status.ALIVE, address(node), Tags.NONE, 1, 1);
-        places[node] = new Place(node, self, MemberSnapshot.EMPTY);
+        generations[node]++;
+        String name = "n" + (100 + node) + (freshNames ? "-" + generations[node] : "");
+        nodes[node] = new StateReplica(name, generations[node], settings, own, store);
+        Member self = new Member(name, generations[node], 0, Status.ALIVE, address(node), Tags.NONE, 1, 1);
+        contexts[node] = new NodeContext(node, self, MemberSnapshot.EMPTY);
         up[node] = true;
-        wake[node] = Long.MAX_VALUE;
+        tickNanos[node] = Long.MAX_VALUE;
     }
 
     /** Starts a new process of a node with what its earlier ones stored since their first call of this method. */
@@ -146,8 +146,8 @@ final class StateCluster {
         start(node, new StateStore());
         nodes[node].enablePersistence();
         List<StorageRecord> disk = List.copyOf(disks[node].values());
-        give(node, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
-        tellMembers(node);
+        inject(node, new Input.CommandReceived<>(0, new StateCommand.Restore(disk, true, false)));
+        updateMembers(node);
         membershipChanged();
     }
 
@@ -159,7 +159,7 @@ final class StateCluster {
     /** Restarts a node, by default with an empty store. Membership announces it. */
     void restart(int node, StateStore store) {
         start(node, store);
-        tellMembers(node);
+        updateMembers(node);
         membershipChanged();
     }
 
@@ -174,32 +174,32 @@ final class StateCluster {
 
     void membershipChanged() {
         for (int i = 0; i < nodes.length; i++)
-            agenda.add(new Happening.Members(nowNanos + random.nextLong(membershipNanos + 1), order++, i));
+            queue.add(new SimEvent.MembershipUpdate(nowNanos + random.nextLong(membershipNanos + 1), order++, i));
     }
 
-    private void tellMembers(int node) {
+    private void updateMembers(int node) {
         List<Member> members = new ArrayList<>();
-        livesKnown[node] = lives.clone();
+        knownGenerations[node] = generations.clone();
         for (int i = 0; i < nodes.length; i++) {
             Status status = up[i] && group[i] == group[node] ? Status.ALIVE : Status.FAILED;
             String name = nodes[i].nodeStateOrigin().node();
-            members.add(new Member(name, lives[i], 0, status, address(i), Tags.NONE, 1, 1));
+            members.add(new Member(name, generations[i], 0, status, address(i), Tags.NONE, 1, 1));
         }
         Member self = members.get(node);
-        places[node] = new Place(node, self, MemberSnapshot.of(members, self.name()));
-        give(node, new Input.Tick<>());
+        contexts[node] = new NodeContext(node, self, MemberSnapshot.of(members, self.name()));
+        inject(node, new Input.Tick<>());
     }
 
-    /** What a node sees of its surroundings. */
-    private final class Place implements ProtocolContext {
+    /** A node's protocol context. */
+    private final class NodeContext implements ProtocolContext {
         final int node;
         final Member self;
-        final MemberSnapshot roster;
+        final MemberSnapshot snapshot;
 
-        Place(int node, Member self, MemberSnapshot roster) {
+        NodeContext(int node, Member self, MemberSnapshot snapshot) {
             this.node = node;
             this.self = self;
-            this.roster = roster;
+            this.snapshot = snapshot;
         }
 
         @Override
@@ -209,7 +209,7 @@ final class StateCluster {
 
         @Override
         public long epochMillis() {
-            return nowNanos / 1_000_000 + driftMillis[node];
+            return nowNanos / 1_000_000 + skewMillis[node];
         }
 
         @Override
@@ -219,35 +219,35 @@ final class StateCluster {
 
         @Override
         public @Nullable Member member(String name) {
-            return roster.members().stream()
-                    .filter(each -> each.name().equals(name))
+            return snapshot.members().stream()
+                    .filter(member -> member.name().equals(name))
                     .findFirst()
                     .orElse(null);
         }
 
         @Override
         public boolean isJoining() {
-            return seeking == node;
+            return joining == node;
         }
 
         @Override
         public int liveMembers() {
-            return roster.livePeers().size() + 1;
+            return snapshot.livePeers().size() + 1;
         }
 
         @Override
         public List<Address> samplePeers(int count) {
-            throw new AssertionError("replicated state draws its peers from the roster");
+            throw new AssertionError("replicated state draws its peers from the snapshot");
         }
 
         @Override
         public MemberSnapshot snapshot() {
-            return roster;
+            return snapshot;
         }
 
         @Override
         public MemberSnapshot freshSnapshot() {
-            return roster;
+            return snapshot;
         }
 
         @Override
@@ -256,7 +256,7 @@ final class StateCluster {
         }
     }
 
-    /** With the 13 bytes that the log adds to each record. */
+    /** Returns a record's size on disk, including the write-ahead log's 13 bytes of framing. */
     static long sizeBytes(StorageRecord item) {
         byte[] value = item.value();
         return 13L + item.key().length + (value == null ? 0 : value.length);
@@ -268,7 +268,7 @@ final class StateCluster {
 
     // ---- commands ----
 
-    StateKey fact(int node, String name) {
+    StateKey nodeStateKey(int node, String name) {
         return StateKey.nodeState(nodes[node].nodeStateOrigin().node(), name);
     }
 
@@ -283,8 +283,8 @@ final class StateCluster {
     void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
         Entry known = nodes[node].store().get(key);
         before.put(++id, visible(known, context));
-        byte[] seen = context == null ? null : context.bytes();
-        ask(node, new StateCommand.Write(key, value, seen, key.namespace().startsWith("l")));
+        byte[] contextBytes = context == null ? null : context.bytes();
+        submit(node, new StateCommand.Write(key, value, contextBytes, key.namespace().startsWith("l")));
     }
 
     private static Entry visible(@Nullable Entry known, @Nullable VersionVector context) {
@@ -295,31 +295,31 @@ final class StateCluster {
         return new Entry(known.context(), replaced);
     }
 
-    void count(int node, String counter, long by) {
+    void count(int node, String counter, long delta) {
         id++;
-        ask(node, new StateCommand.Increment(counter, by));
+        submit(node, new StateCommand.Increment(counter, delta));
     }
 
     void await(int node, LocalWrite update, int members) {
         id++;
-        ask(node, new StateCommand.AwaitReplication(update, members));
+        submit(node, new StateCommand.AwaitReplication(update, members));
     }
 
-    private void ask(int node, StateCommand command) {
-        asked.put(id, command);
-        give(node, new Input.CommandReceived<>(id, command));
+    private void submit(int node, StateCommand command) {
+        pendingCommands.put(id, command);
+        inject(node, new Input.CommandReceived<>(id, command));
     }
 
     // ---- time ----
 
-    void give(int node, Input<StateMessage, StateCommand> input) {
+    void inject(int node, Input<StateMessage, StateCommand> input) {
         List<Effect<StateMessage>> effects = new ArrayList<>();
-        nodes[node].handle(input, places[node], effects);
+        nodes[node].handle(input, contexts[node], effects);
         for (Effect<StateMessage> effect : effects) perform(node, effect);
         long next = Math.max(nowNanos, nodes[node].nextDeadlineNanos());
-        if (next < wake[node]) {
-            wake[node] = next;
-            agenda.add(new Happening.Wake(next, order++, node, lives[node]));
+        if (next < tickNanos[node]) {
+            tickNanos[node] = next;
+            queue.add(new SimEvent.Tick(next, order++, node, generations[node]));
         }
         if (checking) check(node);
     }
@@ -329,9 +329,9 @@ final class StateCluster {
         long now = Hash.join(store.logs.hash(), store.contentHash());
         if (now == checked[node]) return;
         checked[node] = now;
-        String zombie = history.zombie(nodes[node].store());
-        if (!zombie.isEmpty())
-            throw new AssertionError("n" + (100 + node) + " at " + nowNanos + ": " + zombie + " "
+        String violation = history.findResurrected(nodes[node].store());
+        if (!violation.isEmpty())
+            throw new AssertionError("n" + (100 + node) + " at " + nowNanos + ": " + violation + " "
                     + nodes[node].store().logs.all());
     }
 
@@ -344,25 +344,25 @@ final class StateCluster {
                     case StateMessage.Fetch fetch -> comparedBytes += encoded.length;
                     default -> {}
                 }
-                carry(node, to.port() - 1, encoded, stream);
+                transmit(node, to.port() - 1, encoded, stream);
             }
             case Effect.Broadcast<StateMessage>(StateMessage message) -> {
                 byte[] encoded = ((Encoded) message).bytes();
-                for (int to = 0; to < nodes.length; to++) if (to != node) carry(node, to, encoded, false);
+                for (int to = 0; to < nodes.length; to++) if (to != node) transmit(node, to, encoded, false);
             }
             case Effect.NewGeneration<StateMessage>() -> throw new AssertionError("no test needs a new generation");
             case Effect.Publish<StateMessage>(Event event) -> published(node, (StateEvent) event);
-            case Effect.Complete<StateMessage>(long over, Object result) -> {
-                StateCommand command = asked.remove(over);
-                if (result instanceof ReplicationProgress by && command instanceof StateCommand.AwaitReplication await)
-                    ended(node, await, by);
+            case Effect.Complete<StateMessage>(long commandId, Object result) -> {
+                StateCommand command = pendingCommands.remove(commandId);
+                if (result instanceof ReplicationProgress progress && command instanceof StateCommand.AwaitReplication await)
+                    checkCompletedWait(node, await, progress);
                 if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
-                Entry replaced = before.remove(over);
+                Entry replaced = before.remove(commandId);
                 if (command instanceof StateCommand.Write write && update.version() > 0)
-                    history.wrote(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
+                    history.recordWrite(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
             }
-            case Effect.Reject<StateMessage>(long refused, String reason) -> refusals.add(reason);
+            case Effect.Reject<StateMessage>(long commandId, String reason) -> rejections.add(reason);
         }
     }
 
@@ -377,40 +377,40 @@ final class StateCluster {
             return;
         }
         published.add(event);
-        if (event instanceof StateEvent.NodeStateExpired(String owner, long life, int keys))
-            newest.remove(node + "/" + lives[node] + " hears of " + new Origin(owner, life, false));
-        if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) inOrder(node, changed);
-        if (event instanceof StateEvent.ValueLost(LocalWrite removal)) {
-            Entry after = nodes[node].store().get(removal.key());
-            if (after != null) history.gaveUp(removal, after);
+        if (event instanceof StateEvent.NodeStateExpired(String owner, long generation, int keys))
+            newest.remove(node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
+        if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) checkOrder(node, changed);
+        if (event instanceof StateEvent.ValueLost(LocalWrite delete)) {
+            Entry after = nodes[node].store().get(delete.key());
+            if (after != null) history.recordLoss(delete, after);
         }
     }
 
-    private void inOrder(int node, StateEvent.Changed changed) {
+    private void checkOrder(int node, StateEvent.Changed changed) {
         if (changed.after().equals(Entry.ABSENT)) return; // its owner's process may have ended
         for (Sibling each : changed.after().siblings()) if (each.value().id() != null) return;
-        String line = node + "/" + lives[node] + " hears of "
+        String stream = node + "/" + generations[node] + " receives "
                 + changed.after().context().origin(0);
         long version = changed.after().context().version(0);
-        Long before = newest.put(line, version);
+        Long before = newest.put(stream, version);
         if (before != null && before >= version)
-            throw new AssertionError(line + " " + version + " after " + before + ": " + changed);
+            throw new AssertionError(stream + " " + version + " after " + before + ": " + changed);
     }
 
-    private void ended(int node, StateCommand.AwaitReplication await, ReplicationProgress by) {
+    private void checkCompletedWait(int node, StateCommand.AwaitReplication await, ReplicationProgress progress) {
         Origin origin = await.key().isShared()
                 ? Origin.writer(await.runId())
                 : new Origin(await.key().owner(), await.runId(), false);
         LocalWrite update = new LocalWrite(await.key(), origin, await.version());
-        int having = 0;
+        int replicas = 0;
         for (int i = 0; i < nodes.length; i++)
-            if (by.members().contains(nodes[i].nodeStateOrigin().node())
-                    && (livesKnown[node][i] != lives[i] // an earlier process had it
-                            || history.has(nodes[i].store(), update))) having++;
-        if (having < by.replicas())
+            if (progress.members().contains(nodes[i].nodeStateOrigin().node())
+                    && (knownGenerations[node][i] != generations[i] // an earlier process had it
+                            || history.has(nodes[i].store(), update))) replicas++;
+        if (replicas < progress.replicas())
             throw new AssertionError(
-                    update + ": " + by + " was told, but only " + having + " have it: " + describe(update));
-        seen.add(new Seen(node, update, await.members(), by));
+                    update + ": " + progress + " was reported, but only " + replicas + " have it: " + describe(update));
+        completedWaits.add(new CompletedWait(node, update, await.members(), progress));
     }
 
     private String describe(LocalWrite update) {
@@ -425,21 +425,21 @@ final class StateCluster {
         return text.toString();
     }
 
-    private void carry(int from, int to, byte[] encoded, boolean stream) {
+    private void transmit(int from, int to, byte[] encoded, boolean stream) {
         messages++;
         bytes += encoded.length;
-        long delay = leastNanos + random.nextLong(mostNanos - leastNanos + 1);
+        long delay = minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
         if (stream) {
             long pair = (long) from << 32 | to;
             long at = Math.max(nowNanos + delay, streamFreeNanos.getOrDefault(pair, 0L) + 1);
             streamFreeNanos.put(pair, at);
-            agenda.add(new Happening.Carry(at, order++, from, to, encoded, true));
+            queue.add(new SimEvent.Delivery(at, order++, from, to, encoded, true));
             return;
         }
         if (random.nextDouble() < loss) return;
-        agenda.add(new Happening.Carry(nowNanos + delay, order++, from, to, encoded, false));
+        queue.add(new SimEvent.Delivery(nowNanos + delay, order++, from, to, encoded, false));
         if (random.nextDouble() < duplicates)
-            agenda.add(new Happening.Carry(nowNanos + 3 * delay, order++, from, to, encoded, false));
+            queue.add(new SimEvent.Delivery(nowNanos + 3 * delay, order++, from, to, encoded, false));
     }
 
     void runFor(long nanos) {
@@ -451,44 +451,44 @@ final class StateCluster {
         nowNanos = untilNanos;
     }
 
-    /** Runs until all nodes that are up show the same. Returns the time that took, or -1. */
-    long runUntilConverged(long mostNanos) {
-        long began = nowNanos;
-        while (nowNanos - began < mostNanos) {
-            if (isConverged()) return nowNanos - began;
+    /** Runs until all nodes that are up have converged. Returns the time that took, or -1. */
+    long runUntilConverged(long timeoutNanos) {
+        long startNanos = nowNanos;
+        while (nowNanos - startNanos < timeoutNanos) {
+            if (isConverged()) return nowNanos - startNanos;
             runFor(settings.intervalNanos() / 10);
         }
-        return isConverged() ? nowNanos - began : -1;
+        return isConverged() ? nowNanos - startNanos : -1;
     }
 
     boolean isConverged() {
         StateStore first = null;
         for (int i = 0; i < nodes.length; i++) {
             if (!up[i]) continue;
-            StateStore each = nodes[i].store();
-            if (first == null) first = each;
-            if (each.contentHash() != first.contentHash()) return false;
+            StateStore store = nodes[i].store();
+            if (first == null) first = store;
+            if (store.contentHash() != first.contentHash()) return false;
         }
         return true;
     }
 
     private boolean step(long untilNanos) {
-        Happening next = agenda.peek();
+        SimEvent next = queue.peek();
         if (next == null || next.at() > untilNanos) return false;
-        agenda.poll();
+        queue.poll();
         nowNanos = Math.max(nowNanos, next.at());
         switch (next) {
-            case Happening.Wake(long at, long sequence, int node, int life) -> {
-                if (!up[node] || life != lives[node] || at != wake[node]) return true; // an earlier wakeup came between
-                wake[node] = Long.MAX_VALUE;
-                give(node, new Input.Tick<>());
+            case SimEvent.Tick(long at, long sequence, int node, int generation) -> {
+                if (!up[node] || generation != generations[node] || at != tickNanos[node]) return true; // an earlier wakeup came between
+                tickNanos[node] = Long.MAX_VALUE;
+                inject(node, new Input.Tick<>());
             }
-            case Happening.Carry(long at, long sequence, int from, int to, byte[] encoded, boolean stream) -> {
+            case SimEvent.Delivery(long at, long sequence, int from, int to, byte[] encoded, boolean stream) -> {
                 if (!up[to] || group[from] != group[to]) return true;
-                give(to, new Input.Received<>(address(from), StateMessage.decode(ByteBuffer.wrap(encoded))));
+                inject(to, new Input.Received<>(address(from), StateMessage.decode(ByteBuffer.wrap(encoded))));
             }
-            case Happening.Members(long at, long sequence, int node) -> {
-                if (up[node]) tellMembers(node);
+            case SimEvent.MembershipUpdate(long at, long sequence, int node) -> {
+                if (up[node]) updateMembers(node);
             }
         }
         return true;

@@ -18,22 +18,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 class StateMessageTest {
     private static final Origin A = Origin.writer(1);
     private static final Origin B = Origin.writer(2);
-    private static final Origin FACTS = new Origin("a", 7, false);
+    private static final Origin NODE_STATE = new Origin("a", 7, false);
 
     static List<StateMessage> messages() {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
-        Sibling stamped = new Sibling(B, 5, 1L << 40, Value.of(new byte[0]));
+        Sibling timestamped = new Sibling(B, 5, 1L << 40, Value.of(new byte[0]));
         Sibling large = new Sibling(A, 4, 0, Value.of(new byte[5000]));
-        Entry siblings = new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, stamped));
-        Entry one = new Entry(VersionVector.of(A, 4), List.of(large));
+        Entry siblings = new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, timestamped));
+        Entry single = new Entry(VersionVector.of(A, 4), List.of(large));
         Entry removed = new Entry(VersionVector.of(A, 6), List.of(new Sibling(A, 6, 1L << 40, Value.DELETED)));
-        Entry gone = new Entry(VersionVector.of(FACTS, 2), List.of());
+        Entry tombstone = new Entry(VersionVector.of(NODE_STATE, 2), List.of());
         StateKey shared = StateKey.shared("mx", "k");
-        StateKey fact = StateKey.nodeState("a", "role");
-        List<KeyedEntry> kept = List.of(
+        StateKey nodeStateKey = StateKey.nodeState("a", "role");
+        List<KeyedEntry> entries = List.of(
                 new KeyedEntry(StateKey.shared("lx", "k"), removed),
                 new KeyedEntry(shared, siblings),
-                new KeyedEntry(fact, gone),
+                new KeyedEntry(nodeStateKey, tombstone),
                 new KeyedEntry(shared, Entry.ABSENT));
         ContentId id = Content.of(new byte[5000]).id();
         return List.of(
@@ -53,20 +53,20 @@ class StateMessageTest {
                                         300,
                                         List.of(
                                                 new Segment.Item(3, shared, siblings),
-                                                new Segment.Item(4, shared, one),
+                                                new Segment.Item(4, shared, single),
                                                 new Segment.Item(6, shared, null))),
-                                new Segment(FACTS, 0, 2, 0, 1, List.of(new Segment.Item(2, fact, gone)))),
+                                new Segment(NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),
                         true),
                 new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), new byte[] {5}, true, 300),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
-                new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(fact, shared), new long[] {-3}),
-                new StateMessage.Entries(200, kept),
+                new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
+                new StateMessage.Entries(200, entries),
                 new StateMessage.Finished(
                         7,
                         300,
                         new long[] {5},
                         VersionVector.of(A, 3),
-                        VersionVector.of(FACTS, 1),
+                        VersionVector.of(NODE_STATE, 1),
                         VersionVector.of(A, 9)),
                 new StateMessage.Transfer(new TransferMessage.Request(id, 0, 1, true)));
     }
@@ -86,7 +86,7 @@ class StateMessageTest {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));
         byte[] good = StateMessage.Encoded.of(message).bytes();
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] bad = good.clone();
             for (int flips = 1 + random.nextInt(4); flips > 0; flips--)
@@ -96,10 +96,10 @@ class StateMessageTest {
                 StateMessage read = StateMessage.decode(ByteBuffer.wrap(bad, 0, length));
                 assertThat(StateMessage.Encoded.of(read).bytes().length).isLessThanOrEqualTo(4 * length + 64);
             } catch (MalformedPacketException e) {
-                refused++;
+                rejected++;
             }
         }
-        assertThat(refused).isPositive();
+        assertThat(rejected).isPositive();
     }
 
     @ParameterizedTest
@@ -113,7 +113,7 @@ class StateMessageTest {
             } catch (MalformedPacketException e) {
                 continue;
             }
-            throw new AssertionError("the first " + length + " bytes of " + message + " were taken for a message");
+            throw new AssertionError("the first " + length + " bytes of " + message + " decoded as a message");
         }
     }
 }

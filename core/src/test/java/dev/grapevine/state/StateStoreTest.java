@@ -7,81 +7,81 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StateStoreTest {
-    private static final Origin HERE = new Origin("here", 1, true);
-    private static final Origin THERE = new Origin("there", 1, true);
+    private static final Origin LOCAL = new Origin("here", 1, true);
+    private static final Origin REMOTE = new Origin("there", 1, true);
     private static final StateKey KEY = StateKey.shared("mx", "k");
 
     @Test
-    void aForgottenRemovalIsRepeatedForANodeWithTheOldValue() {
-        StateStore here = new StateStore();
-        StateStore there = new StateStore(); // cut off from the other after the first message
-        here.put(HERE, KEY, null, Value.of(new byte[] {1}), 0);
-        there.merge(KEY, here.known(KEY));
-        here.remove(HERE, KEY, null);
-        assertThat(here.collector.collect(here.collector.cut(10))).isOne();
-        assertThat(here.known(KEY)).isEqualTo(Entry.ABSENT);
-        long version = there.put(THERE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
-        there.remove(THERE, KEY, VersionVector.EMPTY.with(THERE, version));
-        assertThat(there.known(KEY).siblings()).hasSize(1);
+    void aCollectedDeleteIsRepeatedForANodeWithTheOldValue() {
+        StateStore local = new StateStore();
+        StateStore remote = new StateStore(); // cut off from the other after the first message
+        local.put(LOCAL, KEY, null, Value.of(new byte[] {1}), 0);
+        remote.merge(KEY, local.known(KEY));
+        local.remove(LOCAL, KEY, null);
+        assertThat(local.collector.collect(local.collector.cut(10))).isOne();
+        assertThat(local.known(KEY)).isEqualTo(Entry.ABSENT);
+        long version = remote.put(REMOTE, KEY, VersionVector.EMPTY, Value.of(new byte[] {2}), 0);
+        remote.remove(REMOTE, KEY, VersionVector.EMPTY.with(REMOTE, version));
+        assertThat(remote.known(KEY).siblings()).hasSize(1);
 
-        here.merge(KEY, there.known(KEY));
+        local.merge(KEY, remote.known(KEY));
 
-        assertThat(here.known(KEY).isTombstone()).isTrue();
-        assertThat(here.repeatDeletes(HERE)).isTrue();
-        assertThat(here.known(KEY).context())
-                .as("the same past would mean the same values, and nothing to tell")
-                .isNotEqualTo(there.known(KEY).context());
-        there.merge(KEY, here.known(KEY));
-        assertThat(there.known(KEY)).isEqualTo(here.known(KEY));
-        assertThat(there.repeatDeletes(THERE)).isFalse();
-        assertThat(here.repeatDeletes(HERE)).isFalse();
+        assertThat(local.known(KEY).isTombstone()).isTrue();
+        assertThat(local.repeatDeletes(LOCAL)).isTrue();
+        assertThat(local.known(KEY).context())
+                .as("equal version vectors would imply equal values, so nothing would be sent")
+                .isNotEqualTo(remote.known(KEY).context());
+        remote.merge(KEY, local.known(KEY));
+        assertThat(remote.known(KEY)).isEqualTo(local.known(KEY));
+        assertThat(remote.repeatDeletes(REMOTE)).isFalse();
+        assertThat(local.repeatDeletes(LOCAL)).isFalse();
     }
 
     @Test
     void aStoreIsRestoredFromADiskDuringTheTransferOfALargeValue() throws Exception {
-        StateStore there = new StateStore();
-        StateStore here = new StateStore();
-        there.put(THERE, KEY, null, Value.of(new byte[] {1}), 0);
-        there.put(THERE, StateKey.shared("mx", "gone"), null, Value.of(new byte[] {2}), 0);
-        Stores.snapshot(there).fill(here);
-        there.remove(THERE, StateKey.shared("mx", "gone"), null);
-        there.collector.collect(there.collector.cut(10));
+        StateStore remote = new StateStore();
+        StateStore local = new StateStore();
+        remote.put(REMOTE, KEY, null, Value.of(new byte[] {1}), 0);
+        remote.put(REMOTE, StateKey.shared("mx", "gone"), null, Value.of(new byte[] {2}), 0);
+        Stores.snapshot(remote).fill(local);
+        remote.remove(REMOTE, StateKey.shared("mx", "gone"), null);
+        remote.collector.collect(remote.collector.cut(10));
         Value large = Value.of(new byte[5000]);
-        there.put(THERE, KEY, null, large, 0);
-        there.put(THERE, StateKey.shared("mx", "new"), null, Value.of(new byte[6000]), 0);
-        here.reset(
+        remote.put(REMOTE, KEY, null, large, 0);
+        remote.put(REMOTE, StateKey.shared("mx", "new"), null, Value.of(new byte[6000]), 0);
+        local.reset(
                 StateKey.shared("mx", "gone"),
                 Entry.ABSENT,
-                Stores.snapshot(there).completed());
+                Stores.snapshot(remote).completed());
         for (String name : List.of("k", "new")) {
             StateKey key = StateKey.shared("mx", name);
-            here.reset(key, carried(there.known(key)), Stores.snapshot(there).completed());
+            local.reset(key, withoutBytes(remote.known(key)), Stores.snapshot(remote).completed());
         }
-        here.finishReset(
-                Stores.snapshot(there).completed(), Stores.snapshot(there).collected());
+        local.finishReset(
+                Stores.snapshot(remote).completed(), Stores.snapshot(remote).collected());
 
-        List<Snapshot.Saved> kept = new ArrayList<>();
-        for (Snapshot.Saved each : Stores.snapshot(here).items()) kept.add(KeptCodecTest.read(each));
-        StateStore anew = new StateStore();
+        List<Snapshot.Saved> saved = new ArrayList<>();
+        for (Snapshot.Saved each : Stores.snapshot(local).items()) saved.add(StorageCodecTest.read(each));
+        StateStore restored = new StateStore();
         new Snapshot(
-                        kept,
-                        Stores.snapshot(here).completed(),
-                        Stores.snapshot(here).collected())
-                .fill(anew);
+                        saved,
+                        Stores.snapshot(local).completed(),
+                        Stores.snapshot(local).collected())
+                .fill(restored);
 
-        assertThat(anew.entries()).isEqualTo(here.entries()).containsOnlyKeys(KEY);
-        assertThat(anew.pending).isEqualTo(here.pending).hasSize(2);
-        assertThat(anew.logs.hash()).isEqualTo(here.logs.hash()).isEqualTo(there.logs.hash());
-        assertThat(anew.visibleVersion(THERE)).as("while values are missing").isLessThan(there.visibleVersion(THERE));
-        anew.onValueArrived(large.id(), large);
+        assertThat(restored.entries()).isEqualTo(local.entries()).containsOnlyKeys(KEY);
+        assertThat(restored.pending).isEqualTo(local.pending).hasSize(2);
+        assertThat(restored.logs.hash()).isEqualTo(local.logs.hash()).isEqualTo(remote.logs.hash());
+        assertThat(restored.visibleVersion(REMOTE)).as("while values are missing").isLessThan(remote.visibleVersion(REMOTE));
+        restored.onValueArrived(large.id(), large);
         Value other = Value.of(new byte[6000]);
-        anew.onValueArrived(other.id(), other);
-        assertThat(anew.entries()).isEqualTo(there.entries());
-        assertThat(anew.visibleVersion(THERE)).isEqualTo(there.visibleVersion(THERE));
+        restored.onValueArrived(other.id(), other);
+        assertThat(restored.entries()).isEqualTo(remote.entries());
+        assertThat(restored.visibleVersion(REMOTE)).isEqualTo(remote.visibleVersion(REMOTE));
     }
 
     // Large values are sent apart from their entries.
-    private static Entry carried(Entry entry) {
+    private static Entry withoutBytes(Entry entry) {
         List<Sibling> siblings = new ArrayList<>();
         for (Sibling each : entry.siblings())
             siblings.add(new Sibling(

@@ -12,14 +12,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What tests do with a whole store. */
+/** Snapshots and deep copies of a store, for tests. */
 final class Stores {
     private static final Set<Class<?>> PARTS = Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private Stores() {}
 
-    /** Everything that a store knows now, including the facts of other nodes. */
+    /** Returns everything that a store knows, including other nodes' state. */
     static Snapshot snapshot(StateStore store) {
         List<Saved> items = new ArrayList<>();
         store.entries().forEach((key, entry) -> {
@@ -34,9 +34,9 @@ final class Stores {
                 store.logs.vector(Set.of(), log -> log.collected));
     }
 
-    /** A store that continues on its own from the state of this one. Nobody watches it. */
+    /** Returns an independent deep copy without listeners. */
     static StateStore copy(StateStore store, int spareOrigins) {
-        store.contentHash(); // no work is left over from a disk
+        store.contentHash(); // finishes lazy hashing
         StateStore copy = new StateStore(spareOrigins);
         Map<Object, Object> copies = new IdentityHashMap<>();
         for (OriginLog log : store.logs.all()) copies.put(log, new OriginLog(log.origin));
@@ -50,7 +50,7 @@ final class Stores {
         return copy;
     }
 
-    // By reflection, so that a new field cannot be left out.
+    // Copies by reflection, so that a new field cannot be missed.
     @SuppressWarnings("unchecked") // each collection gets the elements of its original
     private static void copyFields(Object from, Object to, Map<Object, Object> copies) throws IllegalAccessException {
         for (Field field : FIELDS.computeIfAbsent(from.getClass(), Stores::fields)) {
@@ -62,7 +62,7 @@ final class Stores {
             else if (value instanceof Map<?, ?> all) {
                 Map<Object, Object> into = (Map<Object, Object>) field.get(to);
                 into.putAll(all);
-                if (from instanceof OriginLogRegistry) into.replaceAll((key, each) -> copies.getOrDefault(each, each));
+                if (from instanceof OriginLogRegistry) into.replaceAll((key, original) -> copies.getOrDefault(original, original));
             } else if (PARTS.contains(value.getClass())) copyFields(value, field.get(to), copies);
         }
     }

@@ -2,6 +2,7 @@ package dev.grapevine.swim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.swim.HyParView.Effect;
 import dev.grapevine.swim.HyParView.Input;
@@ -14,18 +15,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HyParViewTest {
-    private static final Address A = Overlay.address(65);
-    private static final Address B = Overlay.address(66);
-    private static final Address C = Overlay.address(67);
-    private static final Address D = Overlay.address(68);
-    private static final Address O = Overlay.address(79);
-    private static final Address P = Overlay.address(80);
-    private static final Address Q = Overlay.address(81);
-    private static final Address R = Overlay.address(82);
-    private static final Address S = Overlay.address(83);
-    private static final Address T = Overlay.address(84);
-    private static final Address X = Overlay.address(88);
-    private static final Address Y = Overlay.address(89);
+    private static final Address A = HyParViewNet.address(65);
+    private static final Address B = HyParViewNet.address(66);
+    private static final Address C = HyParViewNet.address(67);
+    private static final Address D = HyParViewNet.address(68);
+    private static final Address O = HyParViewNet.address(79);
+    private static final Address P = HyParViewNet.address(80);
+    private static final Address Q = HyParViewNet.address(81);
+    private static final Address R = HyParViewNet.address(82);
+    private static final Address S = HyParViewNet.address(83);
+    private static final Address T = HyParViewNet.address(84);
+    private static final Address X = HyParViewNet.address(88);
+    private static final Address Y = HyParViewNet.address(89);
 
     private static final HyParView.Settings SMALL = new HyParView.Settings(2, 3, 4, 2, 1, 2, 1000, 100);
 
@@ -59,7 +60,7 @@ class HyParViewTest {
     }
 
     @Test
-    void aFullViewMovesANeighbourToTheReserveForAJoiner() {
+    void aFullActiveViewDemotesANeighborForAJoiner() {
         receive(B, new Message.Join());
         receive(C, new Message.Join());
         receive(D, new Message.Join());
@@ -69,7 +70,7 @@ class HyParViewTest {
     }
 
     @Test
-    void aJoinWalksOnFillsAReserveAndEnds() {
+    void aForwardJoinWalksFillsAPassiveViewAndEnds() {
         receive(B, new Message.Join());
         receive(C, new Message.Join());
         assertThat(receive(B, new Message.ForwardJoin(X, 3))).containsExactly(send(C, new Message.ForwardJoin(X, 2)));
@@ -93,7 +94,7 @@ class HyParViewTest {
     }
 
     @Test
-    void aNodeTriesItsReserveUntilAPeerReplacesALostNeighbour() {
+    void aLostNeighborIsReplacedFromThePassiveView() {
         handle(new Input.JoinBy(B), 0);
         receive(B, new Message.NeighborReply(true));
         receive(B, new Message.ShuffleReply(List.of(C, D)));
@@ -104,14 +105,14 @@ class HyParViewTest {
                         send(C, new Message.Neighbor(true)),
                         send(D, new Message.Neighbor(true)));
         assertThat(receive(C, new Message.NeighborReply(true))).containsExactly(new Effect.NeighborUp(C));
-        assertThat(handle(new Input.Tick(), 110)).isEmpty(); // d did not answer: forgotten
+        assertThat(handle(new Input.Tick(), 110)).isEmpty(); // D did not reply and is dropped
         assertThat(node.passive()).isEmpty();
         assertThat(handle(new Input.Unreachable(C), 111))
                 .containsExactly(new Effect.NeighborDown(C), new Effect.Isolated());
     }
 
     @Test
-    void aLinkThatOnlyThePeerKnowsIsCut() {
+    void aOneSidedLinkIsDisconnected() {
         assertThat(receive(X, new Message.NeighborReply(true))).containsExactly(send(X, new Message.Disconnect()));
     }
 
@@ -131,16 +132,17 @@ class HyParViewTest {
     @Test
     void anOversizedShuffleExceedsNoLimit() {
         List<Address> flood = new ArrayList<>();
-        for (int i = 0; i < 10_000; i++) flood.add(Overlay.address(1000 + i));
+        for (int i = 0; i < 10_000; i++) flood.add(HyParViewNet.address(1000 + i));
         receive(B, new Message.Join());
         receive(B, new Message.ShuffleReply(flood));
         assertThat(node.passive()).hasSize(3);
     }
 
-    @ParameterizedTest(name = "{0} nodes, {1} % crash at once: {2} of the survivors in one component after 2 cycles")
-    @CsvSource({"2000, 50, 0.999", "2000, 80, 0.999", "10000, 90, 0.99", "4000, 95, 0.90"})
-    void survivorsOfAMassCrashFindEachOther(int size, int percent, double share) {
-        Overlay overlay = new Overlay(size, 42);
+    @ParameterizedTest(name = "{2} % crash at once: {3} of the survivors in one component after 2 cycles")
+    @CsvSource({"1000, 2000, 50, 0.999", "1000, 2000, 80, 0.999", "2000, 10000, 90, 0.99", "2000, 4000, 95, 0.90"})
+    void survivorsOfAMassCrashFindEachOther(int quickSize, int nightlySize, int percent, double fraction) {
+int size = TestRuns.size(quickSize, nightlySize);
+        HyParViewNet overlay = new HyParViewNet(size, 42);
         for (int i = 0; i < 30; i++) overlay.cycle();
         assertThat(overlay.largestComponent()).isEqualTo(size);
         assertThat(overlay.oneSidedLinks()).isZero();
@@ -148,7 +150,7 @@ class HyParViewTest {
         overlay.crash(survivors, size);
         overlay.cycle();
         overlay.cycle();
-        assertThat(overlay.largestComponent() / (double) survivors).isGreaterThanOrEqualTo(share);
+        assertThat(overlay.largestComponent() / (double) survivors).isGreaterThanOrEqualTo(fraction);
         assertThat(overlay.oneSidedLinks()).isZero();
     }
 }

@@ -4,6 +4,7 @@ import static dev.grapevine.swim.Members.member;
 import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import java.util.ArrayList;
@@ -27,26 +28,26 @@ class MemberTableTest {
         for (int step = 0; step < 20_000; step++) {
             int id = random.nextInt(300);
             assertThat(table.member("n" + id)).isEqualTo(model.get("n" + id));
-            MemberState entry = random.nextInt(5) == 0 ? null : table.state("n" + id);
+            MemberState state = random.nextInt(5) == 0 ? null : table.state("n" + id);
             Member next = member(id, 1000, random.nextInt(9), Status.values()[random.nextInt(4)]);
             if (table.row(next.name()) < 0) {
                 table.add(next, Members.NOW);
                 model.put(next.name(), next);
-            } else if (entry == null) {
+            } else if (state == null) {
                 continue; // most rows have none
             } else if (random.nextInt(3) == 0) {
-                table.remove(entry);
+                table.remove(state);
                 model.remove(next.name());
             } else {
-                table.update(entry, next);
+                table.update(state, next);
                 model.put(next.name(), next);
             }
-            if (step % 97 == 0) agrees(table, model);
+            if (step % 97 == 0) assertMatches(table, model);
         }
-        agrees(table, model);
+        assertMatches(table, model);
     }
 
-    private static void agrees(MemberTable table, Map<String, Member> model) {
+    private static void assertMatches(MemberTable table, Map<String, Member> model) {
         assertThat(table.size()).isEqualTo(model.size());
         assertThat(table.live())
                 .isEqualTo((int) model.values().stream().filter(Member::isLive).count());
@@ -63,10 +64,10 @@ class MemberTableTest {
             rows.add(table.member(i));
         }
         assertThat(rows).isEqualTo(new HashSet<>(model.values()));
-        for (int bits = TableDigest.MIN_BITS; bits <= 10; bits += 3) everyMemberStandsInItsBucket(table, bits);
+        for (int bits = TableDigest.MIN_BITS; bits <= 10; bits += 3) assertEveryMemberIsInItsBucket(table, bits);
     }
 
-    private static void everyMemberStandsInItsBucket(MemberTable table, int bits) {
+    private static void assertEveryMemberIsInItsBucket(MemberTable table, int bits) {
         int found = 0;
         for (int bucket = 0; bucket < 1 << bits; bucket++) {
             long from = (long) bucket << 64 - bits;
@@ -85,39 +86,39 @@ class MemberTableTest {
 
     @ParameterizedTest(name = "{0} wanted of 60")
     @ValueSource(ints = {1, 3, 8, 30, 57, 58, 100})
-    void aSampleIsDistinctLiveAndUniform(int wanted) {
+    void aSampleIsDistinctLiveAndUniform(int limit) {
         MemberTable table = new MemberTable();
-        List<MemberState> entries = new ArrayList<>();
-        for (int i = 0; i < 60; i++) entries.add(table.state(table.add(member(i), Members.NOW)));
+        List<MemberState> states = new ArrayList<>();
+        for (int i = 0; i < 60; i++) states.add(table.state(table.add(member(i), Members.NOW)));
         for (int i = 60; i < 75; i++)
             table.add(member(i, 1000, 0, i % 2 == 0 ? Status.FAILED : Status.LEFT), Members.NOW);
-        RandomGenerator random = random(wanted);
+        RandomGenerator random = random(limit);
         int[] hits = new int[60];
-        int runs = 6_000;
-        int expected = Math.min(wanted, 58);
+        int runs = TestRuns.size(2_000, 6_000);
+        int expected = Math.min(limit, 58);
         for (int run = 0; run < runs; run++) {
-            List<Member> drawn = table.sample(wanted, entries.get(0), entries.get(1), random);
-            assertThat(drawn).hasSize(expected).doesNotHaveDuplicates();
-            for (Member member : drawn) hits[table.row(member.name())]++;
+            List<Member> sampled = table.sample(limit, states.get(0), states.get(1), random);
+            assertThat(sampled).hasSize(expected).doesNotHaveDuplicates();
+            for (Member member : sampled) hits[table.row(member.name())]++;
         }
         assertThat(hits[0]).isZero();
         assertThat(hits[1]).isZero();
-        double share = expected / 58.0;
-        double sd = Math.sqrt(runs * share * (1 - share));
+        double probability = expected / 58.0;
+        double sd = Math.sqrt(runs * probability * (1 - probability));
         for (int i = 2; i < 60; i++)
-            assertThat((double) hits[i]).isBetween(runs * share - 5 * sd, runs * share + 5 * sd);
+            assertThat((double) hits[i]).isBetween(runs * probability - 5 * sd, runs * probability + 5 * sd);
     }
 
     @Test
     void aFailureChangesTheDigestAndASuspicionDoesNot() {
         MemberTable table = new MemberTable();
-        MemberState entry = table.state(table.add(member(1), Members.NOW));
+        MemberState state = table.state(table.add(member(1), Members.NOW));
         int alive = table.digest();
-        table.update(entry, member(1, 1000, 0, Status.SUSPECT));
+        table.update(state, member(1, 1000, 0, Status.SUSPECT));
         assertThat(table.digest()).isEqualTo(alive);
-        table.update(entry, member(1, 1000, 0, Status.FAILED));
+        table.update(state, member(1, 1000, 0, Status.FAILED));
         assertThat(table.digest()).isNotEqualTo(alive);
-        table.update(entry, member(1, 1000, 1, Status.LEFT));
+        table.update(state, member(1, 1000, 1, Status.LEFT));
         assertThat(table.digest()).isZero();
     }
 

@@ -60,7 +60,7 @@ class MemberTest {
 
     @Test
     void aValueOutOfRangeIsRefusedAndNamed() {
-        assertThatThrownBy(() -> named("")).hasMessageContaining("not 0");
+        assertThatThrownBy(() -> named("")).hasMessageContaining("bytes of UTF-8: 0");
         assertThatThrownBy(() -> named("a\ud83d")).hasMessageContaining("surrogate");
         assertThatThrownBy(() -> named("\ude00\ud83d")).hasMessageContaining("surrogate");
         assertThat(named("\ud83d\ude00")).isNotNull();
@@ -131,7 +131,7 @@ class MemberTest {
                 .hasMessageContaining("513 bytes")
                 .hasMessageContaining("limit is 512");
         assertThatThrownBy(() -> Tags.of(Map.of("k", "\ud83d"))).hasMessageContaining("surrogate");
-        assertThatThrownBy(() -> Tags.of(Map.of("", "v"))).hasMessageContaining("needs a key");
+        assertThatThrownBy(() -> Tags.of(Map.of("", "v"))).hasMessageContaining("key must not be empty");
     }
 
     private static Tags read(byte[] bytes) {
@@ -147,7 +147,7 @@ class MemberTest {
     }
 
     @Test
-    void tagsComeBackInOrderAndOnlyOneEncodingIsGood() {
+    void tagsRoundTripAndOnlyTheCanonicalEncodingIsValid() {
         Map<String, String> map = new HashMap<>();
         for (int i = 0; i < 30; i++) map.put("k" + i, "wert-ß" + i);
         Tags tags = Tags.of(map);

@@ -7,7 +7,7 @@ import dev.grapevine.membership.Tags;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 
-/** Members for tests: {@code n7} lives at 10.0.0.7:7000, generation 1000. */
+/** Members for tests: {@code n7} has the address 10.0.0.7:7000 and generation 1000. */
 public final class Members {
     /** For rows in a table without membership. */
     static final Provenance NOW = new Provenance(0, null, 0);

@@ -21,6 +21,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Membership.Effect;
 import dev.grapevine.swim.Membership.Input;
 import dev.grapevine.swim.Message.Update;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,28 +37,28 @@ class MembershipTest {
     private final List<Effect> effects = new ArrayList<>();
     private long now;
 
-    private List<Effect> give(Input input) {
+    private List<Effect> handle(Input input) {
         effects.clear();
         node.handle(input, now, effects);
         return List.copyOf(effects);
     }
 
     private List<Effect> receive(int from, Message message) {
-        return give(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(Route.datagram(address(from)), message));
     }
 
     /** Runs the node tick by tick until then, and returns all effects. */
-    private List<Effect> until(long nanos) {
+    private List<Effect> runUntil(long nanos) {
         List<Effect> all = new ArrayList<>();
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
-            all.addAll(give(new Input.Tick()));
+            all.addAll(handle(new Input.Tick()));
         }
         now = nanos;
         return all;
     }
 
-    private void know(int... ids) {
+    private void addMembers(int... ids) {
         for (int id : ids) receive(id, new Update.Alive(member(id), 0));
     }
 
@@ -92,8 +93,8 @@ class MembershipTest {
         throw new AssertionError("n" + id + " is unknown");
     }
 
-    private static Update.Suspect suspect(int id, long incarnation, String accuser) {
-        return new Update.Suspect("n" + id, 1000, incarnation, accuser, 0);
+    private static Update.Suspect suspect(int id, long incarnation, String reporter) {
+        return new Update.Suspect("n" + id, 1000, incarnation, reporter, 0);
     }
 
     private static Update.Failed failed(int id, long incarnation) {
@@ -124,8 +125,8 @@ class MembershipTest {
     // ---- probing ----
 
     @Test
-    void aPingIsAnsweredWithItsSequenceAndOurDigest() {
-        know(1);
+    void aPingIsAckedWithItsSequenceAndOurDigest() {
+        addMembers(1);
         int digest = node.digest();
         assertThat(receive(1, new Message.Ping(77, member(0).identityTag(), digest)))
                 .containsExactly(send(1, new Message.Ack(77, 0)));
@@ -133,53 +134,53 @@ class MembershipTest {
     }
 
     @Test
-    void aPingForAnEarlierNodeAtThisAddressIsAnsweredWithTheCurrentOne() {
-        know(1);
+    void aPingForAnEarlierProcessAtThisAddressGetsTheCurrentRecord() {
+        addMembers(1);
         assertThat(receive(1, new Message.Ping(77, 12345, 0)))
                 .containsExactly(send(1, new Message.MemberRecord(member(0))));
     }
 
     @Test
-    void aRelayForwardsTheAnswerWithTheRequestersSequence() {
-        know(1, 2);
-        List<Effect> asked = receive(1, new Message.PingRequest(9, 5, address(2)));
-        assertThat(asked).hasSize(1);
-        Effect ping = ping(asked, 2);
+    void aRelayForwardsTheAckWithTheRequestersSequence() {
+        addMembers(1, 2);
+        List<Effect> sent = receive(1, new Message.PingRequest(9, 5, address(2)));
+        assertThat(sent).hasSize(1);
+        Effect ping = ping(sent, 2);
         assertThat(receive(2, new Message.Ack(sequence(ping), 33))).containsExactly(send(1, new Message.Ack(9, 0)));
         assertThat(receive(2, new Message.Ack(sequence(ping), 33))).isEmpty();
     }
 
     @Test
-    void aRelayWithoutAnAnswerSendsANack() {
-        know(1, 2);
+    void aRelayWithoutAnAckSendsANack() {
+        addMembers(1, 2);
         receive(1, new Message.PingRequest(9, 5, address(2)));
-        List<Effect> later = until(now + 500 * MS * 4 / 5);
+        List<Effect> later = runUntil(now + 500 * MS * 4 / 5);
         assertThat(later).contains(send(1, new Message.Nack(9)));
     }
 
     @Test
-    void anAnswerFromAnotherNodeDoesNotCount() {
-        know(1, 2);
+    void anAckFromAnotherNodeDoesNotCount() {
+        addMembers(1, 2);
         receive(1, new Message.PingRequest(9, 5, address(2)));
         for (int sequence = 0; sequence < 1 << 14; sequence++)
             assertThat(receive(3, new Message.Ack(sequence, 0))).isEmpty();
     }
 
     /** Probes n1, which never answers. Returns all effects from the first ping to the end. */
-    private List<Effect> probeInVain() {
+    private List<Effect> failProbe() {
         List<Effect> all = new ArrayList<>();
         while (messages(all, Message.ConfirmRequest.class).isEmpty()) {
             assertThat(now).isLessThan(20 * SECOND);
-            List<Effect> step = until(now + 10 * MS);
+            List<Effect> step = runUntil(now + 10 * MS);
             all.addAll(step);
             for (Effect effect : step) {
                 if (effect instanceof Effect.Send(Route to, Message.Ping(int sequence, int tag, int digest))
                         && !to.address().equals(address(1)))
-                    give(new Input.Received(to, new Message.Ack(sequence, node.digest())));
+                    handle(new Input.Received(to, new Message.Ack(sequence, node.digest())));
                 if (effect instanceof Effect.Send(Route to, Message.PingRequest(int sequence, int tag, Address target)))
-                    give(new Input.Received(to, new Message.Nack(sequence)));
+                    handle(new Input.Received(to, new Message.Nack(sequence)));
                 if (effect instanceof Effect.SendByStream(Address to, int sequence, Message message, long timeout)) {
-                    all.addAll(give(new Input.StreamFailed(to, sequence, CloseReason.REFUSED)));
+                    all.addAll(handle(new Input.StreamFailed(to, sequence, CloseReason.REFUSED)));
                 }
             }
         }
@@ -187,9 +188,9 @@ class MembershipTest {
     }
 
     @Test
-    void aProbeUsesADatagramThenRelaysAndAStreamAndThenAccuses() {
-        know(1, 2, 3, 4, 5, 6);
-        List<Effect> all = probeInVain();
+    void aProbeTriesUdpThenRelaysAndTcpAndThenSuspects() {
+        addMembers(1, 2, 3, 4, 5, 6);
+        List<Effect> all = failProbe();
         assertThat(messages(all, Message.PingRequest.class))
                 .hasSize(3)
                 .allMatch(request -> request.address().equals(address(1))
@@ -207,33 +208,33 @@ class MembershipTest {
                         org.assertj.core.groups.Tuple.tuple(ProbeType.UDP, ProbeResult.TIMEOUT),
                         org.assertj.core.groups.Tuple.tuple(ProbeType.TCP, ProbeResult.REFUSED),
                         org.assertj.core.groups.Tuple.tuple(ProbeType.INDIRECT, ProbeResult.NACK));
-        assertThat(node.localHealth()).as("the host refused, so we are well").isZero();
+        assertThat(node.localHealth()).as("a refused connection shows that our network works").isZero();
         assertThat(status(1)).isEqualTo(Status.SUSPECT);
     }
 
     @Test
-    void theNextProbeInformsTheAccusedMemberFirst() {
-        know(1);
+    void aProbeOfASuspectCarriesTheSuspicion() {
+        addMembers(1);
         receive(2, suspect(1, 0, "n2"));
-        List<Effect> all = until(2 * SECOND);
+        List<Effect> all = runUntil(2 * SECOND);
         int at = all.indexOf(ping(all, 1));
         assertThat(all.get(at + 1)).isEqualTo(send(1, suspect(1, 0, "n0")));
     }
 
     @Test
-    void anAccusedMemberIsProbedAtOnceByDatagramAndStream() {
-        know(1, 2);
-        List<Effect> asked = receive(2, new Message.ConfirmRequest("n1", 1000, 0));
-        assertThat(messages(asked, Message.Ping.class)).hasSize(1);
-        assertThat(asked.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
+    void aConfirmRequestTriggersUdpAndTcpProbes() {
+        addMembers(1, 2);
+        List<Effect> sent = receive(2, new Message.ConfirmRequest("n1", 1000, 0));
+        assertThat(messages(sent, Message.Ping.class)).hasSize(1);
+        assertThat(sent.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
         assertThat(messages(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), Message.Ping.class))
                 .as("once at a time")
                 .isEmpty();
     }
 
     @Test
-    void anOutdatedAccusationIsAnsweredWithTheCurrentRecord() {
-        know(2);
+    void aStaleConfirmRequestGetsTheCurrentRecord() {
+        addMembers(2);
         receive(1, new Update.Alive(member(1, 1000, 3, Status.ALIVE), 0));
         assertThat(receive(2, new Message.ConfirmRequest("n1", 1000, 2)))
                 .containsExactly(send(2, new Message.MemberRecord(member(1, 1000, 3, Status.ALIVE))));
@@ -243,22 +244,24 @@ class MembershipTest {
 
     // ---- suspicion ----
 
-    /** This node probes n1 in vain and suspects it. Its host accepts connections or cannot be reached. */
+    /**
+     * Lets this node's probe of n1 fail, so that it suspects it. Its host either accepts connections or is unreachable.
+     */
     private void suspectFirstHand(boolean accepts) {
         int sequence = sequence(ping(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), 1));
-        if (accepts) give(new Input.StreamAccepted(address(1), sequence));
-        else give(new Input.StreamFailed(address(1), sequence, CloseReason.UNREACHABLE));
-        while (status(1) == Status.ALIVE) until(now + MS);
+        if (accepts) handle(new Input.StreamAccepted(address(1), sequence));
+        else handle(new Input.StreamFailed(address(1), sequence, CloseReason.UNREACHABLE));
+        while (status(1) == Status.ALIVE) runUntil(now + MS);
     }
 
     @Test
     void confirmationsShortenASuspicionToItsMinimum() {
-        know(1, 2, 3, 4, 5, 6);
+        addMembers(1, 2, 3, 4, 5, 6);
         suspectFirstHand(false);
-        long began = now;
-        for (int accuser = 3; accuser <= 5; accuser++) receive(accuser, suspect(1, 0, "n" + accuser));
-        assertThat(kinds(until(began + 400 * MS - 1))).doesNotContain(Kind.FAILED);
-        List<Effect> all = until(began + 400 * MS);
+        long startNanos = now;
+        for (int reporter = 3; reporter <= 5; reporter++) receive(reporter, suspect(1, 0, "n" + reporter));
+        assertThat(kinds(runUntil(startNanos + 400 * MS - 1))).doesNotContain(Kind.FAILED);
+        List<Effect> all = runUntil(startNanos + 400 * MS);
         MemberChanged change = events(all, MemberChanged.class).getFirst();
         assertThat(change.kind()).isEqualTo(Kind.FAILED);
         assertThat(change.evidence().source()).isEqualTo("n0");
@@ -266,123 +269,123 @@ class MembershipTest {
     }
 
     @Test
-    void aBusyProcessHasFivePeriodsToRefute() {
-        know(1, 2, 3, 4, 5, 6);
+    void aBusyProcessHasFiveIntervalsToRefute() {
+        addMembers(1, 2, 3, 4, 5, 6);
         suspectFirstHand(true);
-        long began = now;
-        for (int accuser = 3; accuser <= 5; accuser++) receive(accuser, suspect(1, 0, "n" + accuser));
-        assertThat(kinds(answered(began + 5 * SECOND))).doesNotContain(Kind.FAILED);
-        assertThat(kinds(answered(began + 8 * SECOND)))
+        long startNanos = now;
+        for (int reporter = 3; reporter <= 5; reporter++) receive(reporter, suspect(1, 0, "n" + reporter));
+        assertThat(kinds(runWithAcks(startNanos + 5 * SECOND))).doesNotContain(Kind.FAILED);
+        assertThat(kinds(runWithAcks(startNanos + 8 * SECOND)))
                 .as("after one more probe")
                 .contains(Kind.FAILED);
     }
 
-    /** Lets time pass while all members but n1 answer, also as relays. */
-    private List<Effect> answered(long nanos) {
+    /** Advances time while all members but n1 ack, and relays nack. */
+    private List<Effect> runWithAcks(long nanos) {
         List<Effect> all = new ArrayList<>();
         while (now < nanos) {
-            List<Effect> step = until(Math.min(nanos, now + MS));
+            List<Effect> step = runUntil(Math.min(nanos, now + MS));
             all.addAll(step);
             for (Effect effect : step)
                 if (effect instanceof Effect.Send(Route to, Message.Ping(int sequence, int tag, int digest))
                         && !to.address().equals(address(1)))
-                    give(new Input.Received(to, new Message.Ack(sequence, node.digest())));
+                    handle(new Input.Received(to, new Message.Ack(sequence, node.digest())));
                 else if (effect instanceof Effect.Send(Route to, Message.PingRequest request))
-                    all.addAll(give(new Input.Received(to, new Message.Nack(request.sequence()))));
+                    all.addAll(handle(new Input.Received(to, new Message.Nack(request.sequence()))));
         }
         return all;
     }
 
     @Test
-    void aMemberWhoseHostRefusesConnectionsFailsAtOnceIfAnotherMemberAccusedIt() {
-        know(1, 2, 3, 4, 5, 6);
+    void aClosedPortConfirmsAnotherMembersSuspicionImmediately() {
+        addMembers(1, 2, 3, 4, 5, 6);
         receive(2, suspect(1, 0, "n2"));
         receive(2, new Message.ConfirmRequest("n1", 1000, 0));
-        int asked = sequence(ping(receive(3, new Message.ConfirmRequest("n3", 1000, 0)), 3));
+        int sent = sequence(ping(receive(3, new Message.ConfirmRequest("n3", 1000, 0)), 3));
         List<Effect> all = new ArrayList<>();
-        for (int sequence = asked - 1; sequence <= asked; sequence++)
-            all.addAll(give(new Input.StreamFailed(address(1), sequence, CloseReason.REFUSED)));
-        assertThat(kinds(all)).as("its answer may be on the way").isEmpty();
+        for (int sequence = sent - 1; sequence <= sent; sequence++)
+            all.addAll(handle(new Input.StreamFailed(address(1), sequence, CloseReason.REFUSED)));
+        assertThat(kinds(all)).as("its ack may be in flight").isEmpty();
         receive(4, new Message.Ping(1, 0, 0));
-        assertThat(kinds(until(LAN.maxProbeTimeoutNanos())))
-                .as("nobody else accused n3")
+        assertThat(kinds(runUntil(LAN.maxProbeTimeoutNanos())))
+                .as("no other member suspects n3")
                 .containsExactly(Kind.FAILED, Kind.SUSPECTED);
         assertThat(status(1)).isEqualTo(Status.FAILED);
     }
 
     @Test
-    void aLoneAccuserWaitsSixTimesAsLongAndProbesOnceMore() {
-        know(1, 2, 3, 4, 5, 6);
+    void anUnconfirmedSuspicionLastsSixTimesAsLongAndEndsWithAProbe() {
+        addMembers(1, 2, 3, 4, 5, 6);
         suspectFirstHand(false);
         long ends = now + 2_400 * MS;
-        assertThat(kinds(answered(ends - 1))).doesNotContain(Kind.FAILED);
-        List<Effect> asked = until(ends);
-        assertThat(kinds(asked)).isEmpty();
-        ping(asked, 1);
-        List<Effect> verdict = new ArrayList<>();
+        assertThat(kinds(runWithAcks(ends - 1))).doesNotContain(Kind.FAILED);
+        List<Effect> sent = runUntil(ends);
+        assertThat(kinds(sent)).isEmpty();
+        ping(sent, 1);
+        List<Effect> later = new ArrayList<>();
         while (now < ends + 3 * SECOND) {
-            verdict.addAll(until(now + 100 * MS));
-            receive(3, new Message.Ping(1, 0, 0)); // proves that we are not cut off
+            later.addAll(runUntil(now + 100 * MS));
+            receive(3, new Message.Ping(1, 0, 0)); // shows that this node is not isolated
         }
-        assertThat(kinds(verdict)).contains(Kind.FAILED);
+        assertThat(kinds(later)).contains(Kind.FAILED);
     }
 
     @Test
     void onlyANewerIncarnationClearsASuspicion() {
-        know(1, 2);
+        addMembers(1, 2);
         assertThat(kinds(receive(2, suspect(1, 0, "n2")))).containsExactly(Kind.SUSPECTED);
         assertThat(receive(1, new Update.Alive(member(1), 0))).isEmpty();
         assertThat(kinds(receive(1, new Update.Alive(member(1, 1000, 1, Status.ALIVE), 0))))
                 .containsExactly(Kind.REFUTED);
-        assertThat(receive(2, suspect(1, 0, "n3"))).as("old news").isEmpty();
+        assertThat(receive(2, suspect(1, 0, "n3"))).as("stale").isEmpty();
         assertThat(node.why("n1")).extracting(Evidence::status).startsWith(Status.ALIVE, Status.SUSPECT, Status.ALIVE);
     }
 
     @Test
     void aSuspicionOfANewerIncarnationReplacesTheOldOne() {
-        know(1, 2);
+        addMembers(1, 2);
         receive(2, suspect(1, 0, "n2"));
         assertThat(kinds(receive(2, suspect(1, 5, "n3")))).containsExactly(Kind.SUSPECTED);
     }
 
     @Test
-    void aLeaveOfANewerGenerationIsBelieved() {
-        know(1, 2);
+    void aLeaveOfANewerGenerationIsAccepted() {
+        addMembers(1, 2);
         assertThat(kinds(receive(2, new Update.Left("n1", 2000, 3, "n1", 0)))).containsExactly(Kind.LEFT);
         assertThat(status(1)).isEqualTo(Status.LEFT);
         assertThat(receive(2, new Update.Left("n1", 1500, 9, "n1", 0)))
-                .as("old news")
+                .as("stale")
                 .isEmpty();
         assertThat(receive(1, new Update.Alive(member(1), 0)))
-                .as("so is its older self")
+                .as("an older generation is stale too")
                 .isEmpty();
     }
 
     // ---- claims about ourselves ----
 
     @Test
-    void aNodeOutbidsALeaveOfItsOwnNewerGeneration() {
-        know(1);
+    void aNodeSupersedesALeaveOfItsOwnNewerGeneration() {
+        addMembers(1);
         receive(1, new Update.Left("n0", 2000, 3, "n0", 0));
         assertThat(node.self().generation()).isEqualTo(2001);
         assertThat(node.self().status()).isEqualTo(Status.ALIVE);
     }
 
     @Test
-    void aSuspectSendsANewerIncarnationToItsAccuserFirst() {
-        know(1);
+    void aSuspectSendsItsRefutationToTheReporterFirst() {
+        addMembers(1);
         assertThat(receive(1, suspect(0, 4, "n1")))
                 .startsWith(send(1, new Update.Alive(member(0, 1000, 5, Status.ALIVE), 0)));
         assertThat(node.self().incarnation()).isEqualTo(5);
         assertThat(node.localHealth()).isOne();
         assertThat(messages(receive(1, suspect(0, 4, "n1")), Update.Alive.class))
-                .as("answered already")
+                .as("already refuted")
                 .isEmpty();
     }
 
     @Test
     void aNodeAlsoRefutesItsOwnFailureAndLeave() {
-        know(1);
+        addMembers(1);
         receive(1, failed(0, 0));
         assertThat(node.self()).isEqualTo(member(0, 1000, 1, Status.ALIVE));
         receive(1, new Update.Left("n0", 1000, 7, "n1", 0));
@@ -394,9 +397,9 @@ class MembershipTest {
     }
 
     private static List<Effect> receive(Membership node, long now, int from, Message message) {
-        List<Effect> answers = new ArrayList<>();
-        node.handle(new Input.Received(Route.datagram(address(from)), message), now, answers);
-        return answers;
+        List<Effect> replies = new ArrayList<>();
+        node.handle(new Input.Received(Route.datagram(address(from)), message), now, replies);
+        return replies;
     }
 
     @Test
@@ -426,39 +429,39 @@ class MembershipTest {
 
     @Test
     void impossiblyHighNumbersChangeNothing() {
-        know(1, 2);
+        addMembers(1, 2);
         List<Member> before = node.members();
-        for (int about : new int[] {0, 1}) {
-            String name = "n" + about;
+        for (int id : new int[] {0, 1}) {
+            String name = "n" + id;
             for (Message message : List.of(
-                    suspect(about, Member.MAX_INCARNATION, "n2"),
-                    failed(about, Member.MAX_INCARNATION),
+                    suspect(id, Member.MAX_INCARNATION, "n2"),
+                    failed(id, Member.MAX_INCARNATION),
                     new Update.Left(name, 1000, Member.MAX_INCARNATION, name, 0),
                     new Update.Left(name, Member.MAX_GENERATION, 0, name, 0),
-                    new Update.Alive(member(about, 1000, Member.MAX_INCARNATION, Status.ALIVE), 0),
-                    new Update.Alive(member(about, Member.MAX_GENERATION, 0, Status.ALIVE), 0),
-                    new Message.MemberRecord(member(about, Member.MAX_GENERATION, 0, Status.FAILED)),
-                    new Message.Join(member(about, Member.MAX_GENERATION, 0, Status.ALIVE), address(0)),
+                    new Update.Alive(member(id, 1000, Member.MAX_INCARNATION, Status.ALIVE), 0),
+                    new Update.Alive(member(id, Member.MAX_GENERATION, 0, Status.ALIVE), 0),
+                    new Message.MemberRecord(member(id, Member.MAX_GENERATION, 0, Status.FAILED)),
+                    new Message.Join(member(id, Member.MAX_GENERATION, 0, Status.ALIVE), address(0)),
                     new Message.Announce(
                             0,
                             0,
                             -1,
                             Message.Announce.Kind.RETURNED,
-                            List.of(member(about, Member.MAX_GENERATION, 0, Status.ALIVE)),
+                            List.of(member(id, Member.MAX_GENERATION, 0, Status.ALIVE)),
                             List.of()),
                     new Message.ConfirmRequest(name, 1000, Member.MAX_INCARNATION))) receive(2, message);
         }
         assertThat(node.members()).isEqualTo(before);
     }
 
-    // ---- one name, two processes ----
+    // ---- name conflicts ----
 
-    private static Message letsIn(Member newcomer, Member... others) {
-        return new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(newcomer), List.of(others));
+    private static Message admission(Member joiner, Member... others) {
+        return new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(joiner), List.of(others));
     }
 
     /** Another process with the name of {@code id}. */
-    private static Member twin(int id, long generation) {
+    private static Member namesake(int id, long generation) {
         return member(id, generation, 0, Status.ALIVE).withAddress(address(30), 0);
     }
 
@@ -468,93 +471,93 @@ class MembershipTest {
 
     @Test
     void aNewcomerWithTheNameOfALiveMemberIsRefused() {
-        know(1, 2);
-        List<Effect> asked = receive(30, new Message.Join(twin(1, 2000), address(0)));
-        assertThat(messages(asked, Message.Announce.class)).isEmpty();
+        addMembers(1, 2);
+        List<Effect> sent = receive(30, new Message.Join(namesake(1, 2000), address(0)));
+        assertThat(messages(sent, Message.Announce.class)).isEmpty();
         now += 40 * MS;
-        assertThat(receive(1, new Message.Ack(probed(asked, 1), node.digest())))
+        assertThat(receive(1, new Message.Ack(probed(sent, 1), node.digest())))
                 .contains(send(30, new Message.NameConflict(member(1), LocalMember.HAS_PEERS_BONUS_MILLIS + 40)));
         assertThat(node.member("n1")).isEqualTo(member(1));
     }
 
     @Test
     void aRestartAtAnotherAddressTakesOverOnceTheOldAddressIsSilent() {
-        know(1, 2);
-        List<Effect> asked = receive(30, new Message.Join(twin(1, 500), address(0)));
-        List<Effect> refused = give(new Input.StreamFailed(address(1), probed(asked, 1), CloseReason.REFUSED));
-        assertThat(refused).contains(send(30, letsIn(twin(1, 1001), member(0), member(2))));
+        addMembers(1, 2);
+        List<Effect> sent = receive(30, new Message.Join(namesake(1, 500), address(0)));
+        List<Effect> refused = handle(new Input.StreamFailed(address(1), probed(sent, 1), CloseReason.REFUSED));
+        assertThat(refused).contains(send(30, admission(namesake(1, 1001), member(0), member(2))));
         assertThat(kinds(refused)).containsExactly(Kind.RESTARTED);
-        assertThat(node.member("n1")).isEqualTo(twin(1, 1001));
+        assertThat(node.member("n1")).isEqualTo(namesake(1, 1001));
     }
 
     @Test
     void aRestartWithAnEarlierClockGetsAHigherGeneration() {
-        know(1, 2);
+        addMembers(1, 2);
         assertThat(receive(1, new Message.Join(member(1, 400, 0, Status.ALIVE), address(0))))
-                .contains(send(1, letsIn(member(1, 1001, 0, Status.ALIVE), member(0), member(2))));
-        List<Effect> effects = receive(2, letsIn(member(0, 7000, 0, Status.ALIVE)));
+                .contains(send(1, admission(member(1, 1001, 0, Status.ALIVE), member(0), member(2))));
+        List<Effect> effects = receive(2, admission(member(0, 7000, 0, Status.ALIVE)));
         assertThat(events(effects, MembershipEvent.SelfChanged.class))
                 .containsExactly(new MembershipEvent.SelfChanged(member(0, 7000, 0, Status.ALIVE), member(0)));
     }
 
     @Test
-    void anEstablishedNodeKeepsItsNameAgainstANewerTwinWithAnyClock() {
-        know(1);
+    void anEstablishedNodeWinsANameConflictRegardlessOfClocks() {
+        addMembers(1);
         now = 100 * SECOND;
-        List<Effect> all = receive(1, new Update.Alive(twin(0, 5000), 2));
+        List<Effect> all = receive(1, new Update.Alive(namesake(0, 5000), 2));
         Member defended = member(0, 5001, 0, Status.ALIVE);
         assertThat(all).contains(send(30, new Message.NameConflict(defended, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
         assertThat(node.self()).isEqualTo(defended);
         assertThat(events(
-                        receive(30, new Message.NameConflict(twin(0, 5000), 3_000)),
+                        receive(30, new Message.NameConflict(namesake(0, 5000), 3_000)),
                         MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(defended, twin(0, 5000), false, address(30)));
+                .containsExactly(new MembershipEvent.NameConflict(defended, namesake(0, 5000), false, address(30)));
     }
 
     @Test
-    void theNewerTwinJoinsOnceTheNameIsFree() {
-        know(1);
-        List<Effect> lost = receive(1, new Message.NameConflict(twin(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
+    void theLoserOfANameConflictJoinsOnceTheNameIsFree() {
+        addMembers(1);
+        List<Effect> lost = receive(1, new Message.NameConflict(namesake(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
         assertThat(events(lost, MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(twin(0, 1000), member(0), true, address(1)));
+                .containsExactly(new MembershipEvent.NameConflict(namesake(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
         assertThat(receive(1, new Message.Ping(1, 0, 0))).isEmpty();
-        List<Effect> later = until(now + 20 * SECOND);
+        List<Effect> later = runUntil(now + 20 * SECOND);
         assertThat(messages(later, Message.Ping.class)).isEmpty();
         assertThat(messages(later, Message.Join.class)).isNotEmpty();
-        receive(1, letsIn(member(0, 1001, 0, Status.ALIVE), member(1)));
+        receive(1, admission(member(0, 1001, 0, Status.ALIVE), member(1)));
         assertThat(node.conflictingMember()).isNull();
         assertThat(node.members()).containsExactly(member(0, 1001, 0, Status.ALIVE), member(1));
     }
 
     @Test
-    void aLonelyNodeTakesItsNameBackAfterALongSilenceOfItsTwin() {
-        receive(30, new Message.NameConflict(twin(0, 1000), 60_000));
-        until(now + 50 * SECOND);
-        assertThat(node.conflictingMember()).isEqualTo(twin(0, 1000));
-        until(now + 20 * SECOND);
+    void aLoneNodeReclaimsItsNameAfterTheWinnerFallsSilent() {
+        receive(30, new Message.NameConflict(namesake(0, 1000), 60_000));
+        runUntil(now + 50 * SECOND);
+        assertThat(node.conflictingMember()).isEqualTo(namesake(0, 1000));
+        runUntil(now + 20 * SECOND);
         assertThat(node.conflictingMember()).isNull();
         assertThat(node.self().generation()).isEqualTo(1001);
     }
 
     @Test
-    void exactlyOneOfTwoEquallyOldTwinsStays() {
-        Membership one = node(member(0));
-        Membership other = node(twin(0, 1000));
-        List<Effect> answers = receive(one, 0, 30, new Message.NameConflict(other.self(), 0));
-        for (Message.NameConflict answer : messages(answers, Message.NameConflict.class)) receive(other, 0, 0, answer);
-        assertThat(one.conflictingMember() == null).isNotEqualTo(other.conflictingMember() == null);
+    void aNameConflictBetweenEquallyOldNodesHasOneWinner() {
+        Membership first = node(member(0));
+        Membership other = node(namesake(0, 1000));
+        List<Effect> replies = receive(first, 0, 30, new Message.NameConflict(other.self(), 0));
+        for (Message.NameConflict reply : messages(replies, Message.NameConflict.class)) receive(other, 0, 0, reply);
+        assertThat(first.conflictingMember() == null).isNotEqualTo(other.conflictingMember() == null);
     }
 
     @Test
-    void aNodeOutbidsANewerGenerationOfItselfAtItsOwnAddress() {
+    void aNodeSupersedesANewerGenerationOfItselfAtItsOwnAddress() {
         List<Effect> all = receive(1, new Update.Alive(member(0, 5000, 9, Status.ALIVE), 0));
         assertThat(node.self()).isEqualTo(member(0, 5001, 0, Status.ALIVE));
         assertThat(events(all, MembershipEvent.NameConflict.class)).isEmpty();
     }
 
     @Test
-    void anAccusationOfANewerGenerationProvesNoOtherProcess() {
+    void aSuspicionOfANewerGenerationProvesNoOtherProcess() {
         assertThat(receive(1, new Update.Suspect("n0", 5000, 0, "n1", 0))).isEmpty();
         assertThat(node.self()).isEqualTo(member(0));
     }
@@ -562,8 +565,8 @@ class MembershipTest {
     // ---- status of others ----
 
     @Test
-    void aReportedFailureIsBelievedWithTheJudgesEvidence() {
-        know(1, 2);
+    void aFailureReportIsAcceptedWithTheReportersEvidence() {
+        addMembers(1, 2);
         List<Effect> all = receive(2, failed(1, 0));
         MemberChanged change = events(all, MemberChanged.class).getFirst();
         assertThat(change.kind()).isEqualTo(Kind.FAILED);
@@ -580,17 +583,17 @@ class MembershipTest {
     }
 
     @Test
-    void aFailedMemberIsProbedEverLessAndReturnsWithANewerIncarnation() {
-        know(1);
+    void aFailedMemberIsProbedWithBackoffAndReturnsWithANewerIncarnation() {
+        addMembers(1);
         receive(2, failed(1, 0));
-        List<Effect> first = until(now + 600 * SECOND);
+        List<Effect> first = runUntil(now + 600 * SECOND);
         int early = messages(first, Message.Ping.class).size();
-        until(now + 20_000 * SECOND);
-        int late = messages(until(now + 600 * SECOND), Message.Ping.class).size();
-        assertThat(late).isBetween(10, 40); // alone it asks once in 30 s
+        runUntil(now + 20_000 * SECOND);
+        int late = messages(runUntil(now + 600 * SECOND), Message.Ping.class).size();
+        assertThat(late).isBetween(10, 40); // alone, it probes once in 30 s
         assertThat(early).isGreaterThan(2 * late);
         assertThat(kinds(receive(1, new Update.Alive(member(1), 0))))
-                .as("the same incarnation is old news")
+                .as("the same incarnation is stale")
                 .isEmpty();
         assertThat(kinds(receive(1, new Update.Alive(member(1, 1000, 1, Status.ALIVE), 0))))
                 .containsExactly(Kind.RETURNED);
@@ -598,7 +601,7 @@ class MembershipTest {
 
     @Test
     void aRestartWithoutAFailureIsNoReturn() {
-        know(1, 2);
+        addMembers(1, 2);
         assertThat(kinds(receive(1, new Update.Alive(member(1, 2000, 0, Status.ALIVE), 0))))
                 .containsExactly(Kind.RESTARTED);
         assertThat(receive(2, failed(1, 99))).as("of the generation before").isEmpty();
@@ -609,7 +612,7 @@ class MembershipTest {
 
     @Test
     void aChangeOfAddressOrTagsIsAnUpdate() {
-        know(1);
+        addMembers(1);
         Member moved = member(1).withAddress(address(31), 1);
         assertThat(kinds(receive(31, new Update.Alive(moved, 0)))).containsExactly(Kind.UPDATED);
         Member tagged = moved.withTags(Tags.of(Map.of("role", "db")), 2);
@@ -620,31 +623,31 @@ class MembershipTest {
     @Test
     void newTagsOrAddressesRaiseTheIncarnationOfThisNode() {
         Tags tags = Tags.of(Map.of("role", "db"));
-        give(new Input.CommandReceived(new MemberCommand.SetTags(tags)));
+        handle(new Input.CommandReceived(new MemberCommand.SetTags(tags)));
         assertThat(node.self()).isEqualTo(member(0).withTags(tags, 1));
-        give(new Input.CommandReceived(new MemberCommand.SetAddress(address(40))));
+        handle(new Input.CommandReceived(new MemberCommand.SetAddress(address(40))));
         assertThat(node.self()).isEqualTo(member(0).withTags(tags, 1).withAddress(address(40), 2));
     }
 
     @Test
-    void aMemberThatLeftIsKeptAgainstOutdatedUpdatesAndThenForgotten() {
-        know(1, 2);
+    void aTombstoneBlocksStaleUpdatesUntilItIsReaped() {
+        addMembers(1, 2);
         assertThat(kinds(receive(1, new Update.Left("n1", 1000, 1, "n1", 0)))).containsExactly(Kind.LEFT);
         assertThat(receive(2, new Update.Alive(member(1, 1000, 1, Status.ALIVE), 3)))
                 .as("stale")
                 .isEmpty();
         long left = now;
-        assertThat(kinds(until(left + LAN.tombstoneTimeoutNanos() - 1))).doesNotContain(Kind.REAPED);
-        assertThat(kinds(until(left + LAN.tombstoneTimeoutNanos()))).contains(Kind.REAPED);
+        assertThat(kinds(runUntil(left + LAN.tombstoneTimeoutNanos() - 1))).doesNotContain(Kind.REAPED);
+        assertThat(kinds(runUntil(left + LAN.tombstoneTimeoutNanos()))).contains(Kind.REAPED);
         assertThat(node.why("n1")).isEmpty();
     }
 
     @Test
-    void aForgottenMemberThatLeftDoesNotComeBackWithOldNews() {
-        know(1, 2);
+    void aReapedMemberIsNotResurrectedByAStaleUpdate() {
+        addMembers(1, 2);
         Member left = member(1, 1000, 1, Status.LEFT);
         receive(1, new Update.Left("n1", 1000, 1, "n1", 0));
-        until(LAN.tombstoneTimeoutNanos());
+        runUntil(LAN.tombstoneTimeoutNanos());
         assertThat(receive(2, new Update.Alive(member(1), 3))).contains(send(2, new Message.MemberRecord(left)));
         assertThat(receive(2, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))))
                 .containsExactly(send(2, new Message.MemberRecord(left)));
@@ -656,33 +659,43 @@ class MembershipTest {
 
     @Test
     void aMemberThatFailedThreeDaysAgoIsRemovedAndNoLongerProbed() {
-        know(1);
+        addMembers(1);
         receive(2, failed(1, 0));
         long day = 24 * 3600 * SECOND;
-        assertThat(kinds(until(3 * day - 1))).doesNotContain(Kind.LEFT);
-        List<Effect> removed = until(3 * day);
+        assertThat(kinds(runUntil(3 * day - 1))).doesNotContain(Kind.LEFT);
+        List<Effect> removed = runUntil(3 * day);
         assertThat(kinds(removed)).containsExactly(Kind.LEFT);
         assertThat(events(removed, MemberChanged.class).getFirst().evidence().reason())
                 .contains("failed");
-        assertThat(kinds(until(4 * day))).containsExactly(Kind.REAPED);
-        assertThat(messages(until(5 * day), Message.Ping.class)).isEmpty();
+        assertThat(kinds(runUntil(4 * day))).containsExactly(Kind.REAPED);
+        assertThat(messages(runUntil(5 * day), Message.Ping.class)).isEmpty();
     }
 
     @Test
-    void anOperatorCanForgetOnlyFailedMembers() {
-        know(1, 2);
+void reapFailedAfterSetsWhenAFailedMemberIsRemoved() {
+Membership configured = new Membership(member(0), LAN.reapFailedAfter(Duration.ofMinutes(1)), random(1));
+receive(configured, 0, 1, new Update.Alive(member(1), 0));
+receive(configured, 0, 2, failed(1, 0));
+configured.handle(new Input.Tick(), 60 * SECOND - 1, new ArrayList<>());
+assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 0, Status.FAILED));
+configured.handle(new Input.Tick(), 60 * SECOND, new ArrayList<>());
+assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 1, Status.LEFT));
+}
+@Test
+void onlyFailedMembersCanBeForcedToLeave() {
+        addMembers(1, 2);
         receive(2, failed(1, 0));
-        assertThat(give(new Input.CommandReceived(new MemberCommand.ForceLeave("n2"))))
+        assertThat(handle(new Input.CommandReceived(new MemberCommand.ForceLeave("n2"))))
                 .isEmpty();
-        assertThat(kinds(give(new Input.CommandReceived(new MemberCommand.ForceLeave("n1")))))
+        assertThat(kinds(handle(new Input.CommandReceived(new MemberCommand.ForceLeave("n1")))))
                 .containsExactly(Kind.LEFT);
         assertThat(status(1)).isEqualTo(Status.LEFT);
     }
 
     @Test
-    void theOldestFailedMemberIsForgottenAtTheLimit() {
+    void theOldestFailedMemberIsReapedAtTheLimit() {
         for (int i = 100; i < 10_100; i++) receive(2, new Message.MemberRecord(member(i, 1000, 0, Status.FAILED)));
-        know(1);
+        addMembers(1);
         List<Effect> all = receive(2, failed(1, 0));
         assertThat(events(all, MemberChanged.class).getLast().member().name()).isEqualTo("n100");
         assertThat(kinds(all)).containsExactly(Kind.FAILED, Kind.REAPED);
@@ -690,126 +703,126 @@ class MembershipTest {
         assertThat(node.members()).hasSize(10_001);
     }
 
-    // ---- storms, pauses, isolation ----
+    // ---- self-preservation, pauses, isolation ----
 
     @Test
-    void aStormRemovesNobodyAndThenEverySuspectIsProbedAgain() {
-        for (int i = 1; i <= 20; i++) know(i);
+    void selfPreservationDefersFailuresAndThenProbesEverySuspectAgain() {
+        for (int i = 1; i <= 20; i++) addMembers(i);
         List<Effect> all = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
             all.addAll(receive(20, suspect(i, 0, "n20")));
-            for (int accuser = 17; accuser <= 19; accuser++) all.addAll(receive(accuser, suspect(i, 0, "n" + accuser)));
+            for (int reporter = 17; reporter <= 19; reporter++) all.addAll(receive(reporter, suspect(i, 0, "n" + reporter)));
         }
         assertThat(events(all, MembershipEvent.SelfPreservationStarted.class)).hasSize(1);
-        assertThat(receive(20, failed(1, 0))).as("not even on somebody's word").isEmpty();
+        assertThat(receive(20, failed(1, 0))).as("not even on a failure report").isEmpty();
         List<Effect> during = new ArrayList<>();
-        while (now < 4 * SECOND) answerAllBut(1, 9, during);
+        while (now < 4 * SECOND) ackAllExcept(1, 9, during);
         assertThat(kinds(during)).doesNotContain(Kind.FAILED);
         receive(1, new Update.Alive(member(1, 1000, 1, Status.ALIVE), 0));
-        // The node gets answers from all members but n2..n9, so that its own probes start no new suspicion.
+        // All members but n2..n9 ack, so that the node's own probes start no new suspicion.
         List<Effect> after = new ArrayList<>();
         while (now < 15 * SECOND
-                && events(after, MembershipEvent.SelfPreservationEnded.class).isEmpty()) answerAllBut(2, 9, after);
+                && events(after, MembershipEvent.SelfPreservationEnded.class).isEmpty()) ackAllExcept(2, 9, after);
         assertThat(events(after, MembershipEvent.SelfPreservationEnded.class)).hasSize(1);
         assertThat(kinds(after)).doesNotContain(Kind.FAILED);
         long ended = now;
-        List<Effect> verified = new ArrayList<>();
-        while (now < ended + 8 * SECOND) answerAllBut(2, 9, verified);
+        List<Effect> finalProbes = new ArrayList<>();
+        while (now < ended + 8 * SECOND) ackAllExcept(2, 9, finalProbes);
         for (int i = 2; i <= 9; i++) assertThat(status(i)).as("n" + i).isEqualTo(Status.FAILED);
         for (int i = 10; i <= 20; i++) assertThat(status(i)).as("n" + i).isEqualTo(Status.ALIVE);
     }
 
     @Test
-    void aStormEndsInTimeAlthoughTheNodeProbesRarely() {
-        for (int i = 1; i <= 20; i++) know(i);
-        give(new Input.Paused(10 * SECOND));
-        until(SECOND); // the next probe is due nine periods after this one
+    void selfPreservationEndsOnTimeAlthoughTheNodeProbesRarely() {
+        for (int i = 1; i <= 20; i++) addMembers(i);
+        handle(new Input.Paused(10 * SECOND));
+        runUntil(SECOND); // the next probe is due nine periods after this one
         for (int i = 1; i <= 9; i++)
-            for (int accuser = 17; accuser <= 20; accuser++) receive(accuser, suspect(i, 0, "n" + accuser));
-        assertThat(events(until(7 * SECOND), MembershipEvent.SelfPreservationEnded.class))
+            for (int reporter = 17; reporter <= 20; reporter++) receive(reporter, suspect(i, 0, "n" + reporter));
+        assertThat(events(runUntil(7 * SECOND), MembershipEvent.SelfPreservationEnded.class))
                 .hasSize(1);
     }
 
-    private void answerAllBut(int first, int last, List<Effect> all) {
-        List<Effect> step = until(now + MS);
+    private void ackAllExcept(int first, int last, List<Effect> all) {
+        List<Effect> step = runUntil(now + MS);
         all.addAll(step);
         for (Effect effect : step) {
             if (!(effect instanceof Effect.Send(Route to, Message message))) continue;
             int id = (int) (to.address().low() & 0xFF);
             if (id >= first && id <= last) continue;
             if (message instanceof Message.Ping ping)
-                all.addAll(give(new Input.Received(to, new Message.Ack(ping.sequence(), node.digest()))));
+                all.addAll(handle(new Input.Received(to, new Message.Ack(ping.sequence(), node.digest()))));
             if (message instanceof Message.PingRequest request)
-                all.addAll(give(new Input.Received(to, new Message.Nack(request.sequence()))));
+                all.addAll(handle(new Input.Received(to, new Message.Nack(request.sequence()))));
         }
     }
 
     @Test
-    void aPausedNodeDoubtsItselfFirstAndExtendsEverySuspicion() {
-        know(1, 2, 3, 4, 5);
+    void aPauseRaisesLocalHealthAndExtendsEverySuspicion() {
+        addMembers(1, 2, 3, 4, 5);
         receive(2, suspect(1, 0, "n2"));
         now += 30 * SECOND;
-        List<Effect> all = give(new Input.Paused(30 * SECOND));
+        List<Effect> all = handle(new Input.Paused(30 * SECOND));
         assertThat(events(all, MembershipEvent.Paused.class))
                 .containsExactly(new MembershipEvent.Paused(30 * SECOND, 8));
         assertThat(kinds(all)).doesNotContain(Kind.FAILED);
         assertThat(node.self().incarnation())
-                .as("others are told before they decide")
+                .as("a new incarnation preempts a failure declaration")
                 .isOne();
     }
 
     @Test
     void aSilentNetworkIsolatesANodeUntilTheFirstPacket() {
-        know(1, 2);
-        List<Effect> all = until(10 * SECOND);
+        addMembers(1, 2);
+        List<Effect> all = runUntil(10 * SECOND);
         assertThat(events(all, MembershipEvent.Isolated.class)).hasSize(1);
         List<Effect> effects = receive(1, new Message.Nack(1));
         assertThat(events(effects, MembershipEvent.Rejoined.class)).hasSize(1);
-        assertThat(events(until(now + SECOND), MembershipEvent.Isolated.class)).isEmpty();
+        assertThat(events(runUntil(now + SECOND), MembershipEvent.Isolated.class)).isEmpty();
     }
 
     @Test
-    void aNodeThatExpectsNobodyIsNotIsolated() {
-        assertThat(events(until(60 * SECOND), MembershipEvent.Isolated.class)).isEmpty();
+    void aNodeWithoutSeedsOrPeersIsNotIsolated() {
+        assertThat(events(runUntil(60 * SECOND), MembershipEvent.Isolated.class)).isEmpty();
     }
 
     // ---- seeds ----
 
     @Test
     void aNamedSeedIsResolvedAgainWithBackOffAndTriedByStreamToo() {
-        give(new Input.CommandReceived(new MemberCommand.Join(List.of("seed.example:7000"))));
-        List<Effect> hour = until(3600 * SECOND);
+        handle(new Input.CommandReceived(new MemberCommand.Join(List.of("seed.example:7000"))));
+        List<Effect> hour = runUntil(3600 * SECOND);
         long resolves = hour.stream().filter(Effect.Resolve.class::isInstance).count();
         assertThat(resolves).isBetween(300L, 1000L); // alone: every 8 s, give or take a half
-        assertThat(give(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
+        assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
                 .contains(send(5, new Message.Join(member(0), address(5))));
-        List<Effect> next = until(now + 20 * SECOND);
+        List<Effect> next = runUntil(now + 20 * SECOND);
         assertThat(next.stream().filter(Effect.SendByStream.class::isInstance)).isNotEmpty();
-        know(5);
+        addMembers(5);
         List<Effect> within = new ArrayList<>();
-        for (long end = now + 60 * SECOND; now < end; ) answerAllBut(99, 99, within);
-        assertThat(messages(within, Message.Join.class)).as("it is in").isEmpty();
+        for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, within);
+        assertThat(messages(within, Message.Join.class)).as("it has joined").isEmpty();
     }
 
     @Test
-    void aNodeWhoseSeedsAreOnlyItselfSeeksNobody() {
-        give(new Input.CommandReceived(
+    void aNodeWhoseSeedsAreOnlyItselfIsNotJoining() {
+        handle(new Input.CommandReceived(
                 new MemberCommand.Join(List.of("127.0.1.1:7000", address(5).toString()))));
         assertThat(node.isJoining()).isTrue();
-        give(new Input.Received(Route.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
-        assertThat(node.isJoining()).as("the other seed may be somebody").isTrue();
-        give(new Input.Received(Route.datagram(address(5)), new Message.Join(member(0), address(0))));
+        handle(new Input.Received(Route.datagram(Address.loopback(7000)), new Message.Join(member(0), address(0))));
+        assertThat(node.isJoining()).as("the other seed may be a real member").isTrue();
+        handle(new Input.Received(Route.datagram(address(5)), new Message.Join(member(0), address(0))));
         assertThat(node.isJoining()).isFalse();
     }
 
     @Test
     void aJoinerReceivesAFewMembersAndItsOwnFailedRecord() {
-        know(1, 2);
+        addMembers(1, 2);
         receive(2, failed(1, 0));
         List<Effect> all = receive(1, new Message.Join(member(1), address(0)));
         assertThat(all)
                 .contains(
-                        send(1, letsIn(member(1), member(0), member(2))),
+                        send(1, admission(member(1), member(0), member(2))),
                         send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
     }
 
@@ -817,7 +830,7 @@ class MembershipTest {
 
     @Test
     void equalTablesCostOneMessage() {
-        know(1, 2);
+        addMembers(1, 2);
         int bits = 4;
         MemberTable same = new MemberTable();
         for (int i = 0; i <= 2; i++) same.add(member(i), Members.NOW);
@@ -832,11 +845,11 @@ class MembershipTest {
 
     @Test
     void onlyDifferentRowsAreSent() {
-        for (int i = 1; i <= 100; i++) know(i);
-        MemberTable theirs = new MemberTable();
-        for (int i = 0; i <= 100; i++) if (i != 50) theirs.add(member(i), Members.NOW);
+        for (int i = 1; i <= 100; i++) addMembers(i);
+        MemberTable remote = new MemberTable();
+        for (int i = 0; i <= 100; i++) if (i != 50) remote.add(member(i), Members.NOW);
         int bits = TableDigest.bits(100);
-        List<Effect> all = receive(1, new Message.SyncRequest(bits, TableDigest.buckets(theirs, bits)));
+        List<Effect> all = receive(1, new Message.SyncRequest(bits, TableDigest.buckets(remote, bits)));
         List<Message.SyncSummary> summaries = messages(all, Message.SyncSummary.class);
         List<Message.MemberRecord> rows = messages(all, Message.MemberRecord.class);
         assertThat(summaries.size() + (rows.isEmpty() ? 0 : 1)).as("one bucket").isOne();
@@ -844,19 +857,19 @@ class MembershipTest {
             assertThat(summaries.getFirst().nameTags())
                     .contains(TableDigest.nameTag(Member.hash("n50")))
                     .hasSizeLessThan(20);
-        int[] wanted = {TableDigest.nameTag(Member.hash("n50"))};
-        assertThat(receive(1, new Message.SyncPull(wanted)))
+        int[] requested = {TableDigest.nameTag(Member.hash("n50"))};
+        assertThat(receive(1, new Message.SyncPull(requested)))
                 .containsExactly(send(1, new Message.MemberRecord(member(50))));
     }
 
     @Test
     void aFailureInAPeersTableCausesOnlyASuspicion() {
-        know(1, 2);
+        addMembers(1, 2);
         List<Effect> all = receive(2, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED)));
         assertThat(kinds(all)).isEmpty();
-        assertThat(messages(all, Message.Ping.class)).as("asked at once").hasSize(1);
+        assertThat(messages(all, Message.Ping.class)).as("probed immediately").hasSize(1);
         assertThat(all)
-                .as("told at once, so that it can refute")
+                .as("sent the claim, so that it can refute")
                 .contains(send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
         assertThat(status(1)).isEqualTo(Status.ALIVE);
     }
@@ -865,13 +878,13 @@ class MembershipTest {
     void aSuspicionInAPeersTableReachesTheSuspectAsASuspicion() {
         Message.MemberRecord suspicion = new Message.MemberRecord(member(1, 1000, 0, Status.SUSPECT));
         assertThat(receive(2, suspicion))
-                .as("as a failure it would count among those that keep a node out")
+                .as("a failure would count toward its quarantine")
                 .contains(send(1, suspicion))
                 .doesNotContain(send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
     }
 
     @Test
-    void anOlderRowIsAnsweredWithTheNewerOne() {
+    void aStaleRecordGetsTheNewerOneInReply() {
         receive(1, new Update.Alive(member(1, 1000, 4, Status.ALIVE), 0));
         assertThat(receive(2, new Message.MemberRecord(member(1, 1000, 3, Status.ALIVE))))
                 .containsExactly(send(2, new Message.MemberRecord(member(1, 1000, 4, Status.ALIVE))));
@@ -883,20 +896,20 @@ class MembershipTest {
 
     @Test
     void aLeavingNodeAnnouncesItForThreeRoundsAndThenStops() {
-        know(1, 2);
-        List<Effect> first = give(new Input.CommandReceived(new MemberCommand.Leave()));
+        addMembers(1, 2);
+        List<Effect> first = handle(new Input.CommandReceived(new MemberCommand.Leave()));
         assertThat(first.stream().filter(Effect.Gossip.class::isInstance)).hasSize(2);
         assertThat(receive(1, new Message.Ping(1, 0, 0)))
-                .as("who leaves answers no probe")
+                .as("a leaving node does not ack")
                 .isEmpty();
-        List<Effect> all = until(now + 3 * LAN.gossipIntervalNanos());
+        List<Effect> all = runUntil(now + 3 * LAN.gossipIntervalNanos());
         assertThat(all).endsWith(new Effect.LeaveDone());
         assertThat(node.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
         assertThat(receive(1, suspect(0, 0, "n1"))).isEmpty();
     }
 
     @Test
-    void aLonelyNodeLeavesAtOnce() {
-        assertThat(give(new Input.CommandReceived(new MemberCommand.Leave()))).endsWith(new Effect.LeaveDone());
+    void aLoneNodeLeavesImmediately() {
+        assertThat(handle(new Input.CommandReceived(new MemberCommand.Leave()))).endsWith(new Effect.LeaveDone());
     }
 }

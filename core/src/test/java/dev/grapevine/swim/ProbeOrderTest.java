@@ -20,7 +20,7 @@ class ProbeOrderTest {
     private static final int SELF = 0;
     private static final long TODAY = 1_800_000_000;
 
-    /** What one member knows. Its own row is the first. */
+    /** One member's table, with its own row first. */
     private static final class Node {
         final MemberTable table = new MemberTable();
         final ProbeOrder order;
@@ -30,7 +30,7 @@ class ProbeOrderTest {
             order = new ProbeOrder(table, table.add(member(id), Members.NOW));
         }
 
-        void meet(int id) {
+        void addMember(int id) {
             order.add(table.add(member(id), Members.NOW));
         }
 
@@ -47,27 +47,27 @@ class ProbeOrderTest {
 
     /** Adds members 1 to {@code count}, each in the row of its number. */
     private void fill(int count) {
-        for (int i = 1; i <= count; i++) node.meet(i);
+        for (int i = 1; i <= count; i++) node.addMember(i);
     }
 
-    private void becomes(int id, Status status, long incarnation) {
+    private void setStatus(int id, Status status, long incarnation) {
         node.table.update(node.table.state(id), member(id, 1000, incarnation, status));
     }
 
-    /** Nodes that have met each other in different orders, and have probed between these meetings. */
+    /** Returns nodes that learned of each other in different orders, and probed in between. */
     private static List<Node> cluster(int size, RandomGenerator random) {
         List<Node> nodes = new ArrayList<>();
         List<Integer> ids = new ArrayList<>(IntStream.range(0, size).boxed().toList());
         for (int id = 0; id < size; id++) {
-            Node one = new Node(id);
+            Node member = new Node(id);
             Collections.shuffle(ids, random);
             for (int other : ids) {
-                if (other != id) one.meet(other);
-                if (random.nextInt(10) == 0) one.nextRow();
+                if (other != id) member.addMember(other);
+                if (random.nextInt(10) == 0) member.nextRow();
             }
-            one.period = TODAY + size;
-            one.nextRow();
-            nodes.add(one);
+            member.period = TODAY + size;
+            member.nextRow();
+            nodes.add(member);
         }
         return nodes;
     }
@@ -77,7 +77,7 @@ class ProbeOrderTest {
     }
 
     @Test
-    void aNodeWithoutOthersProbesNobody() {
+    void aLoneNodeHasNoProbeTarget() {
         assertThat(node.nextRow()).isEqualTo(-1);
     }
 
@@ -93,25 +93,25 @@ class ProbeOrderTest {
     void wrongClocksAreNoWorseThanChance(long seed) {
         RandomGenerator random = random(seed);
         List<Node> nodes = cluster(100, random);
-        for (Node each : nodes) each.period += random.nextInt(-3_600, 3_600);
+        for (Node member : nodes) member.period += random.nextInt(-3_600, 3_600);
         int probed = 0;
         for (int i = 0; i < 100; i++) probed += probedInAPeriod(nodes);
         assertThat(probed).isGreaterThan(6_200); // 1 - 1/e of 10,000, with a deviation of 31
     }
 
     @Test
-    void whatProbesCarryReachesAllInLogarithmicTime() {
+    void piggybackedDataReachesAllMembersInLogarithmicTime() {
         List<Node> nodes = cluster(512, random(1));
         for (int trial = 0; trial < 10; trial++) {
-            Set<String> told = new HashSet<>(Set.of("n0"));
+            Set<String> informed = new HashSet<>(Set.of("n0"));
             for (int i = 0; i < 16; i++) {
-                Set<String> before = Set.copyOf(told);
-                for (Node each : nodes) {
-                    String target = each.next();
-                    if (before.contains(each.table.member(SELF).name())) told.add(target);
+                Set<String> before = Set.copyOf(informed);
+                for (Node member : nodes) {
+                    String target = member.next();
+                    if (before.contains(member.table.member(SELF).name())) informed.add(target);
                 }
             }
-            assertThat(told).hasSize(512);
+            assertThat(informed).hasSize(512);
         }
     }
 
@@ -135,27 +135,27 @@ class ProbeOrderTest {
     }
 
     @Test
-    void inTurnNobodyComesTwiceWhileOthersFail() {
+    void roundRobinRepeatsNoMemberWhileOthersFail() {
         fill(20);
-        Set<Integer> asked = new HashSet<>();
+        Set<Integer> probed = new HashSet<>();
         for (int i = 0; i < 20; i++) {
             int row = node.order.nextOnRing();
-            asked.add(row);
-            if (i % 2 == 0) becomes(row, Status.FAILED, 0);
+            probed.add(row);
+            if (i % 2 == 0) setStatus(row, Status.FAILED, 0);
         }
-        assertThat(asked).hasSize(20);
+        assertThat(probed).hasSize(20);
     }
 
     @Test
     void failedMembersAreSkippedUntilTheyReturn() {
         fill(6);
         node.nextRow();
-        for (int i = 1; i <= 3; i++) becomes(i, Status.FAILED, 0);
-        becomes(4, Status.SUSPECT, 0);
-        Set<Integer> asked = new HashSet<>();
-        for (int i = 0; i < 30; i++) asked.add(node.nextRow());
-        assertThat(asked).containsExactlyInAnyOrder(4, 5, 6);
-        becomes(1, Status.ALIVE, 1);
+        for (int i = 1; i <= 3; i++) setStatus(i, Status.FAILED, 0);
+        setStatus(4, Status.SUSPECT, 0);
+        Set<Integer> probed = new HashSet<>();
+        for (int i = 0; i < 30; i++) probed.add(node.nextRow());
+        assertThat(probed).containsExactlyInAnyOrder(4, 5, 6);
+        setStatus(1, Status.ALIVE, 1);
         node.order.add(1);
         node.order.add(1); // the second call changes nothing
         int hits = 0;
@@ -165,24 +165,24 @@ class ProbeOrderTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aForgottenMemberTakesNoOtherWithIt(long seed) {
+    void removingAMemberKeepsAllOthersInTheOrder(long seed) {
         RandomGenerator random = random(seed);
         fill(30);
-        Set<String> left = new HashSet<>();
-        for (int i = 1; i <= 30; i++) left.add("n" + i);
+        Set<String> remaining = new HashSet<>();
+        for (int i = 1; i <= 30; i++) remaining.add("n" + i);
         for (int i = 0; i < 25; i++) {
-            for (int asked = random.nextInt(9); asked > 0; asked--) node.nextRow();
-            MemberState gone = node.table.state(1 + random.nextInt(node.table.size() - 1));
-            left.remove(gone.member.name());
-            node.order.remove(gone.row);
-            node.table.remove(gone);
+            for (int probed = random.nextInt(9); probed > 0; probed--) node.nextRow();
+            MemberState removed = node.table.state(1 + random.nextInt(node.table.size() - 1));
+            remaining.remove(removed.member.name());
+            node.order.remove(removed.row);
+            node.table.remove(removed);
             if (i % 5 == 0) {
-                node.meet(100 + i);
-                left.add("n" + (100 + i));
+                node.addMember(100 + i);
+                remaining.add("n" + (100 + i));
             }
         }
-        Set<String> asked = new HashSet<>();
-        for (int i = 0; i < 2 * left.size(); i++) asked.add(node.next()); // the rest of this round, and the next
-        assertThat(asked).isEqualTo(left);
+        Set<String> probed = new HashSet<>();
+        for (int i = 0; i < 2 * remaining.size(); i++) probed.add(node.next()); // the rest of this round, and the next
+        assertThat(probed).isEqualTo(remaining);
     }
 }

@@ -36,7 +36,7 @@ class SuspicionTest {
     }
 
     @Test
-    void eachAccuserCountsOnceUpToTheExpectedNumber() {
+    void eachReporterCountsOnceUpToTheExpectedNumber() {
         Suspicion suspicion = new Suspicion("a", 0, List.of());
         assertThat(suspicion.confirm("a", 2)).isFalse();
         assertThat(suspicion.confirm("b", 2)).isTrue();
@@ -49,7 +49,7 @@ class SuspicionTest {
     }
 
     @Test
-    void aSuspicionKeepsOnlyTheLastProbesThatFitAVerdict() {
+    void aSuspicionKeepsOnlyTheLastProbesThatFitInAFailureReport() {
         List<Observation> many = java.util.stream.LongStream.range(0, 18)
                 .mapToObj(i -> new Observation("a", ProbeType.UDP, "", ProbeResult.TIMEOUT, i, 1))
                 .toList();

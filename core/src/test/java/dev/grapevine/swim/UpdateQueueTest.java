@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class UpdateQueueTest {
     private final UpdateQueue queue = new UpdateQueue();
 
-    private static Update news(int id, long incarnation) {
+    private static Update alive(int id, long incarnation) {
         return new Update.Alive(member(id, 1000, incarnation, Status.ALIVE), 0);
     }
 
@@ -31,16 +31,16 @@ class UpdateQueueTest {
 
     @Test
     void theLeastSentUpdatesGoFirstAndThenTheOldest() {
-        for (int i = 1; i <= 3; i++) queue.add(news(i, 0));
+        for (int i = 1; i <= 3; i++) queue.add(alive(i, 0));
         assertThat(drain(2, 9)).containsExactly("n1", "n2");
         assertThat(drain(2, 9)).containsExactly("n3", "n1");
-        queue.add(news(4, 0));
+        queue.add(alive(4, 0));
         assertThat(drain(9, 9)).containsExactly("n4", "n2", "n3", "n1");
     }
 
     @Test
     void anUpdateIsPackedOnceAPacketAndDroppedAfterItsTransmissions() {
-        queue.add(news(1, 0));
+        queue.add(alive(1, 0));
         assertThat(drain(9, 3)).containsExactly("n1");
         assertThat(drain(9, 3)).containsExactly("n1");
         assertThat(queue.size()).isOne();
@@ -51,19 +51,19 @@ class UpdateQueueTest {
 
     @Test
     void aNewerUpdateAboutAMemberReplacesTheOlderAndCountsAsUnsent() {
-        queue.add(news(1, 0));
-        queue.add(news(2, 0));
+        queue.add(alive(1, 0));
+        queue.add(alive(2, 0));
         drain(2, 9);
-        queue.add(news(1, 7));
+        queue.add(alive(1, 7));
         assertThat(queue.size()).isEqualTo(2);
         List<Update> taken = new ArrayList<>();
         queue.drain(taken::add, 9);
-        assertThat(taken).containsExactly(news(1, 7), news(2, 0));
+        assertThat(taken).containsExactly(alive(1, 7), alive(2, 0));
     }
 
     @Test
     void aRemovedUpdateIsNotSent() {
-        queue.add(news(1, 0));
+        queue.add(alive(1, 0));
         queue.remove("n1");
         queue.remove("n2");
         assertThat(drain(9, 9)).isEmpty();
@@ -72,7 +72,7 @@ class UpdateQueueTest {
 
     @Test
     void aSmallerUpdateFitsBehindOneThatDoesNot() {
-        for (int i = 1; i <= 3; i++) queue.add(news(i, 0));
+        for (int i = 1; i <= 3; i++) queue.add(alive(i, 0));
         List<String> taken = new ArrayList<>();
         queue.drain(update -> !update.name().equals("n2") && taken.add(update.name()), 9);
         assertThat(taken).containsExactly("n1", "n3");
@@ -80,7 +80,7 @@ class UpdateQueueTest {
 
     @Test
     void packingEndsAfterAFewUpdatesThatDoNotFit() {
-        for (int i = 0; i < 1_000; i++) queue.add(news(i, 0));
+        for (int i = 0; i < 1_000; i++) queue.add(alive(i, 0));
         int[] tries = {0};
         queue.drain(update -> tries[0]++ < 0, 9);
         assertThat(tries[0]).isEqualTo(8);

@@ -3,6 +3,7 @@ package dev.grapevine.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
@@ -22,23 +23,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicMessageTest {
-    private static final PublisherId SOURCE =
+    private static final PublisherId PUBLISHER =
             new PublisherId("deploy", "näme", 1_700_000_000_000L, Guarantee.FIFO, 60_000);
 
     private static final ContentId CONTENT = Content.of(new byte[100]).id();
 
     private static final List<TopicMessage> SAMPLES = List.of(
-            new TopicMessage.Payload(SOURCE.key(), SOURCE, 1, 0, 0, false, new byte[0], null),
+            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 1, 0, 0, false, new byte[0], null),
             new TopicMessage.Payload(
-                    SOURCE.key(),
-                    SOURCE,
+                    PUBLISHER.key(),
+                    PUBLISHER,
                     TopicMessage.MAX_SEQUENCE,
                     255,
                     Integer.MAX_VALUE,
                     true,
                     new byte[] {1, 2, 3},
                     null),
-            new TopicMessage.Payload(SOURCE.key(), SOURCE, 3, 1, 7, false, new byte[0], CONTENT),
+            new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 3, 1, 7, false, new byte[0], CONTENT),
             new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of()),
             new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
             new TopicMessage.Want(Long.MIN_VALUE, 5, 5, true),
@@ -48,7 +49,7 @@ class TopicMessageTest {
             new TopicMessage.Compare(0, List.of(Integer.MIN_VALUE)),
             new TopicMessage.Compare(Integer.MAX_VALUE, List.of(1, 2, 3, 4)),
             new TopicMessage.Watermarks(List.of(new Watermark(9, 0), new Watermark(8, TopicMessage.MAX_SEQUENCE))),
-            new TopicMessage.Gone(SOURCE, 9, 60_000, 0),
+            new TopicMessage.Gone(PUBLISHER, 9, 60_000, 0),
             new TopicMessage.Transfer(new TransferMessage.Absent(CONTENT)),
             new TopicMessage.Inquire(11, 1),
             new TopicMessage.Report(11, 0));
@@ -64,8 +65,8 @@ class TopicMessageTest {
     void everyMessageIsReadAsWritten() {
         for (TopicMessage sample : SAMPLES) {
             ByteBuffer read = ByteBuffer.wrap(bytes(sample));
-            TopicMessage back = TopicMessage.decode(read);
-            assertThat(back).usingRecursiveComparison().isEqualTo(sample);
+            TopicMessage decoded = TopicMessage.decode(read);
+            assertThat(decoded).usingRecursiveComparison().isEqualTo(sample);
             assertThat(read.hasRemaining()).isFalse();
         }
     }
@@ -75,8 +76,8 @@ class TopicMessageTest {
         for (TopicMessage sample : SAMPLES) {
             byte[] whole = bytes(sample);
             for (int length = 0; length < whole.length; length++) {
-                ByteBuffer cut = ByteBuffer.wrap(whole, 0, length);
-                assertThatThrownBy(() -> TopicMessage.decode(cut)).isInstanceOf(MalformedPacketException.class);
+                ByteBuffer truncated = ByteBuffer.wrap(whole, 0, length);
+                assertThatThrownBy(() -> TopicMessage.decode(truncated)).isInstanceOf(MalformedPacketException.class);
             }
         }
     }
@@ -88,8 +89,9 @@ class TopicMessageTest {
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
         List<byte[]> samples = new ArrayList<>();
         for (TopicMessage sample : SAMPLES) samples.add(bytes(sample));
-        int good = 0;
-        for (int i = 0; i < 100_000; i++) {
+        int runs = TestRuns.size(20_000, 100_000);
+int valid = 0;
+        for (int i = 0; i < runs; i++) {
             byte[] bytes = samples.get(random.nextInt(samples.size())).clone();
             if (bytes.length == 0 || random.nextInt(4) == 0) random.nextBytes(bytes = new byte[random.nextInt(64)]);
             else
@@ -100,12 +102,12 @@ class TopicMessageTest {
                 TopicMessage message = TopicMessage.decode(read);
                 int used = read.position();
                 assertThat(bytes(message)).hasSizeLessThanOrEqualTo(used);
-                good++;
+                valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();
             }
         }
-        assertThat(good).isBetween(100, 99_000);
+        assertThat(valid).isBetween(100, runs * 99 / 100);
     }
 
     @Test
@@ -117,7 +119,7 @@ class TopicMessageTest {
     }
 
     @Test
-    void falseLengthsTakeNoMemory() {
+    void forgedLengthsAllocateNothing() {
         ByteBuffer announce = ByteBuffer.wrap(new byte[] {2, 0, (byte) 0xFF, 0x1F, 1, 2, 3});
         assertThatThrownBy(() -> TopicMessage.decode(announce)).isInstanceOf(MalformedPacketException.class);
         ByteBuffer ack = ByteBuffer.wrap(new byte[] {5, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, (byte) 0x80, 2});

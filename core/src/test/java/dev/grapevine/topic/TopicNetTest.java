@@ -16,6 +16,7 @@ import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.topic.TopicEvent.Delivered;
 import dev.grapevine.topic.TopicEvent.Lost;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The guarantees of topics through faults: restarts, absent members, large messages and many topics. */
+/** Tests the delivery guarantees under faults: restarts, outages, clock jumps, large messages and many topics. */
 class TopicNetTest {
     private static final long MS = 1_000_000;
     private static final long SECOND = 1_000 * MS;
@@ -36,11 +37,11 @@ class TopicNetTest {
 
     private final ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net = net(false);
 
-    private static ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net(boolean partial) {
+    private static ProtocolNet<TopicMessage, TopicCommand, TopicProtocol> net(boolean partialView) {
         return new ProtocolNet<>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
-                        self.name(), self.generation(), new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partial)),
+                        self.name(), self.generation(), new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partialView)),
                 Long.getLong("grapevine.seed", 5));
     }
 
@@ -50,13 +51,13 @@ class TopicNetTest {
     }
 
     private ProtocolNet.Reply publish(int node, String topic, Guarantee guarantee, byte[] bytes) {
-        return net.ask(node, new TopicCommand.Publish(topic, guarantee, MINUTE_MILLIS, bytes));
+        return net.submit(node, new TopicCommand.Publish(topic, guarantee, MINUTE_MILLIS, bytes));
     }
 
     private List<Delivered> delivered(int node) {
         List<Delivered> delivered = new ArrayList<>();
-        for (ProtocolNet.Published one : net.events())
-            if (one.node() == node && one.event() instanceof Delivered message) delivered.add(message);
+        for (ProtocolNet.Published item : net.events())
+            if (item.node() == node && item.event() instanceof Delivered message) delivered.add(message);
         return delivered;
     }
 
@@ -74,7 +75,7 @@ class TopicNetTest {
             net.run(10 * SECOND);
             net.restart(i);
         }
-        net.suspend(7, HOUR); // its copies are older than it knows
+        net.pause(7, HOUR); // its copies are older than it knows
         net.run(HOUR + 600 * SECOND);
         for (int i = 2; i < 20; i++) net.restart(i);
         net.run(HOUR);
@@ -96,33 +97,33 @@ class TopicNetTest {
         assertThat(delivered(2)).hasSize(6);
     }
 
-    @ParameterizedTest(name = "{0}: {1} before, 10 while away for {3} s, {2} after")
+    @ParameterizedTest(name = "{0}: {1} before, 10 while partitioned for {3} s, {2} after")
     @CsvSource({
-        "REPAIRED, 0, 0, 40", "REPAIRED, 0, 0, 90", "REPAIRED, 0, 0, 200", "REPAIRED, 0, 5, 40", "REPAIRED, 0, 5, 90",
-        "REPAIRED, 0, 5, 200", "REPAIRED, 5, 0, 40", "REPAIRED, 5, 0, 90", "REPAIRED, 5, 0, 200", "REPAIRED, 5, 5, 40",
-        "REPAIRED, 5, 5, 90", "REPAIRED, 5, 5, 200", "ORDERED, 0, 0, 40", "ORDERED, 0, 0, 90", "ORDERED, 0, 0, 200",
-        "ORDERED, 0, 5, 40", "ORDERED, 0, 5, 90", "ORDERED, 0, 5, 200", "ORDERED, 5, 0, 40", "ORDERED, 5, 0, 90",
-        "ORDERED, 5, 0, 200", "ORDERED, 5, 5, 40", "ORDERED, 5, 5, 90", "ORDERED, 5, 5, 200", "REPAIRED, 0, 0, 40000",
-        "ORDERED, 5, 5, 40000"
+        "RELIABLE, 0, 0, 40", "RELIABLE, 0, 0, 90", "RELIABLE, 0, 0, 200", "RELIABLE, 0, 5, 40", "RELIABLE, 0, 5, 90",
+        "RELIABLE, 0, 5, 200", "RELIABLE, 5, 0, 40", "RELIABLE, 5, 0, 90", "RELIABLE, 5, 0, 200", "RELIABLE, 5, 5, 40",
+        "RELIABLE, 5, 5, 90", "RELIABLE, 5, 5, 200", "FIFO, 0, 0, 40", "FIFO, 0, 0, 90", "FIFO, 0, 0, 200",
+        "FIFO, 0, 5, 40", "FIFO, 0, 5, 90", "FIFO, 0, 5, 200", "FIFO, 5, 0, 40", "FIFO, 5, 0, 90",
+        "FIFO, 5, 0, 200", "FIFO, 5, 5, 40", "FIFO, 5, 5, 90", "FIFO, 5, 5, 200", "RELIABLE, 0, 0, 40000",
+        "FIFO, 5, 5, 40000"
     })
-    void aMemberThatWasAwayGetsEveryMessageOrIsToldThatItIsLost(
-            Guarantee guarantee, int before, int after, int awaySeconds) {
+    void aPartitionedMemberGetsEveryMessageOrALossEvent(
+            Guarantee guarantee, int before, int after, int outageSeconds) {
         start(6);
         for (int i = 0; i < before; i++) publish(0, "t", guarantee, new byte[3]);
         net.run(5 * SECOND);
         net.partition(0, 0, 0, 0, 1, 0);
         for (int i = 0; i < 10; i++) publish(0, "t", guarantee, new byte[3]);
-        net.run(awaySeconds * SECOND);
+        net.run(outageSeconds * SECOND);
         net.heal();
         net.run(20 * SECOND);
         for (int i = 0; i < after; i++) publish(0, "t", guarantee, new byte[3]);
         net.run(30 * SECOND);
         Set<Long> all = new LinkedHashSet<>();
-        for (Delivered one : delivered(4)) assertThat(all.add(one.sequence())).isTrue();
-        assertThat(all.size()).isEqualTo(awaySeconds < 60 ? before + 10 + after : before + after);
-        for (ProtocolNet.Published one : net.events())
-            if (one.event() instanceof Lost(PublisherId source, long first, long last)) {
-                assertThat(one.node()).isEqualTo(4);
+        for (Delivered item : delivered(4)) assertThat(all.add(item.sequence())).isTrue();
+        assertThat(all.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
+        for (ProtocolNet.Published item : net.events())
+            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
+                assertThat(item.node()).isEqualTo(4);
                 for (long lost = first; lost <= last; lost++)
                     assertThat(all.add(lost)).isTrue();
             }
@@ -130,7 +131,7 @@ class TopicNetTest {
         net.events().clear();
         net.add();
         net.run(20 * SECOND);
-        assertThat(net.events()).as("a newcomer lost nothing").noneMatch(one -> one.event() instanceof Lost);
+        assertThat(net.events()).as("a newcomer lost nothing").noneMatch(item -> item.event() instanceof Lost);
     }
 
     @ParameterizedTest
@@ -150,13 +151,13 @@ class TopicNetTest {
         net.run(10 * SECOND);
         for (int node = 0; node <= late; node++) {
             if (!net.isUp(node) || node == late && !guarantee.isReliable()) continue;
-            Map<Long, byte[]> got = new LinkedHashMap<>();
-            for (Delivered one : delivered(node))
-                assertThat(got.put(one.sequence(), one.bytes())).isNull();
-            assertThat(got).as("node %s", node).hasSize(7);
+            Map<Long, byte[]> received = new LinkedHashMap<>();
+            for (Delivered item : delivered(node))
+                assertThat(received.put(item.sequence(), item.bytes())).isNull();
+            assertThat(received).as("node %s", node).hasSize(7);
             if (guarantee == Guarantee.FIFO)
-                assertThat(List.copyOf(got.keySet())).isSorted();
-            got.forEach((sequence, bytes) -> assertThat(bytes).isEqualTo(numbered((int) (sequence - 1), bytes.length)));
+                assertThat(List.copyOf(received.keySet())).isSorted();
+            received.forEach((sequence, bytes) -> assertThat(Arrays.mismatch(bytes, numbered((int) (sequence - 1), bytes.length))).as("first wrong byte of message %d", sequence).isEqualTo(-1));
         }
         assertThat(net.bytes()).as("every byte travels once").isLessThan(1_100L * 15_000 * 20);
     }
@@ -177,57 +178,57 @@ class TopicNetTest {
         assertThat(delivered(1)).extracting(Delivered::sequence).containsExactly(1L, 2L, 3L, 4L);
         assertThat(delivered(2)).extracting(Delivered::sequence).containsExactly(1L, 3L, 4L);
         assertThat(net.events())
-                .filteredOn(one -> one.event() instanceof Lost(PublisherId source, long first, long last)
-                        && one.node() == 2
+                .filteredOn(item -> item.event() instanceof Lost(PublisherId publisherId, long first, long last)
+                        && item.node() == 2
                         && first == 2
                         && last == 2)
                 .hasSize(1);
     }
 
     @Test
-    void noTwoMessagesHaveOneNameThoughTheirPublisherMovesOrGetsAnotherGeneration() {
+    void messageIdsStayUniqueWhenThePublisherMovesOrChangesGeneration() {
         start(3);
         publish(0, "t", Guarantee.RELIABLE, new byte[1]);
         net.run(2 * HOUR);
-        Member self = net.moment(0).self();
-        net.give(0, new Input.MembershipChanged<>(new SelfChanged(self.withAddress(Address.loopback(9), 1), self)));
+        Member self = net.context(0).self();
+        net.inject(0, new Input.MembershipChanged<>(new SelfChanged(self.withAddress(Address.loopback(9), 1), self)));
         publish(0, "t", Guarantee.RELIABLE, new byte[2]);
         net.run(SECOND);
         for (int i = 0; i < 400; i++) publish(0, "t", Guarantee.RELIABLE, new byte[3]); // some wait
-        Member reborn = new Member(self.name(), 7, 0, Status.ALIVE, self.address(), self.tags(), 1, 1);
-        net.give(0, new Input.MembershipChanged<>(new SelfChanged(reborn, self)));
+        Member nextGeneration = new Member(self.name(), 7, 0, Status.ALIVE, self.address(), self.tags(), 1, 1);
+        net.inject(0, new Input.MembershipChanged<>(new SelfChanged(nextGeneration, self)));
         publish(0, "t", Guarantee.RELIABLE, new byte[4]);
         net.run(10 * SECOND);
         for (int node = 0; node < 3; node++) {
             assertThat(delivered(node)).hasSize(403).doesNotHaveDuplicates();
             Set<String> names = new LinkedHashSet<>();
-            for (Delivered one : delivered(node)) names.add(one.publisher() + " " + one.sequence());
+            for (Delivered item : delivered(node)) names.add(item.publisher() + " " + item.sequence());
             assertThat(names).hasSize(403);
         }
         assertThat(delivered(1).getLast().publisher().generation()).isEqualTo(7);
     }
 
     @Test
-    void aMemberWhoseMachineSleptSoonAfterItsStartLearnsWhatItMissed() {
+    void aMemberSuspendedSoonAfterItsStartReportsItsLoss() {
         start(3);
-        net.sleep(2, 600 * SECOND);
+        net.suspend(2, 600 * SECOND);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(700 * SECOND);
         assertThat(net.events())
-                .filteredOn(one -> one.node() == 2)
+                .filteredOn(item -> item.node() == 2)
                 .singleElement()
-                .satisfies(one -> assertThat(one.event()).isInstanceOf(Lost.class));
+                .satisfies(item -> assertThat(item.event()).isInstanceOf(Lost.class));
     }
 
     @Test
-    void answersInTheFirstSecondAfterASleepShowWhatWasMissed() {
+    void responsesInTheFirstSecondAfterASuspendProveALoss() {
         start(3);
-        net.sleep(2, 600 * SECOND);
+        net.suspend(2, 600 * SECOND);
         net.run(601 * SECOND);
-        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(600 * SECOND, 1)));
-        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
+        net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(600 * SECOND, 1)));
+        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         for (int i = 0; i < 3; i++)
-            net.give(2, new Input.Received<>(net.address(0), new TopicMessage.Gone(source, 1, 5 * MINUTE_MILLIS, 0)));
+            net.inject(2, new Input.Received<>(net.address(0), new TopicMessage.Gone(publisherId, 1, 5 * MINUTE_MILLIS, 0)));
         assertThat(lost(2)).containsExactly("1..1");
     }
 
@@ -246,9 +247,9 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aMemberThatWasAwayForDaysLearnsThatItMayHaveMissedMessages(boolean asleep) {
+    void anOutageOfDaysIsReportedAsMissed(boolean suspended) {
         start(4);
-        if (asleep) net.sleep(3, 48 * HOUR);
+        if (suspended) net.suspend(3, 48 * HOUR);
         else net.partition(0, 0, 0, 1);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(48 * HOUR + 60 * SECOND);
@@ -259,29 +260,29 @@ class TopicNetTest {
     }
 
     @Test
-    void aSleepAndAnIsolationThatFollowsItCountTogether() {
+    void aSuspendAndAFollowingIsolationCountAsOneOutage() {
         start(3);
-        net.sleep(2, 15 * HOUR);
+        net.suspend(2, 15 * HOUR);
         net.run(15 * HOUR + SECOND);
-        net.give(2, new Input.Tick<>());
+        net.inject(2, new Input.Tick<>());
         net.run(15 * HOUR);
         assertThat(lost(2)).isEmpty();
-        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Rejoined(net.address(0), 15 * HOUR)));
+        net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Rejoined(net.address(0), 15 * HOUR)));
         assertThat(lost(2)).containsExactly("unknown");
     }
 
     @Test
     void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
         start(3);
-        PublisherId source = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
-        var second = new TopicMessage.Payload(source.key(), source, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
-        net.give(2, new Input.Received<>(net.address(0), second));
+        PublisherId publisherId = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        var second = new TopicMessage.Payload(publisherId.key(), publisherId, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+        net.inject(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
         assertThat(delivered(2)).hasSize(1);
         assertThat(lost(2)).isEmpty();
     }
 
-    /** A clock that goes forward looks like a machine that slept, until it is set right. */
+    /** A forward clock step looks like a host suspend until the clock is corrected. */
     @ParameterizedTest
     @ValueSource(ints = {48, -48})
     void aWrongClockOfTheOnlyHolderHidesNoLoss(int hours) {
@@ -289,11 +290,11 @@ class TopicNetTest {
         net.partition(0, 1, 1);
         publish(0, "before", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
-        net.drift(0, hours * HOUR / MS);
+        net.skewClock(0, hours * HOUR / MS);
         net.run(5 * SECOND);
         publish(0, "meanwhile", Guarantee.RELIABLE, new byte[3]);
         net.run(5 * SECOND);
-        net.drift(0, 0);
+        net.skewClock(0, 0);
         net.run(5 * SECOND);
         net.heal();
         net.run(120 * SECOND);
@@ -303,14 +304,14 @@ class TopicNetTest {
         }
     }
 
-    /** In its first second, the node cannot tell a message from one that has waited for the whole sleep. */
+    /** In the first second, the node cannot tell a new message from one that was queued for the whole suspend. */
     @ParameterizedTest
     @ValueSource(ints = {3, 8, 20})
     void aMessageThatComesJustAfterAClockWentForwardIsNotLost(int nodes) {
         start(nodes);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(5 * SECOND);
-        net.drift(2, 2 * HOUR / MS);
+        net.skewClock(2, 2 * HOUR / MS);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(30 * SECOND);
         assertThat(lost(2)).isEmpty();
@@ -318,38 +319,38 @@ class TopicNetTest {
     }
 
     @Test
-    void aClockThatGoesForwardForGoodHidesNoLoss() {
+    void aPermanentForwardClockStepHidesNoLoss() {
         start(3);
         net.partition(0, 1, 1);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
-        net.drift(0, 48 * HOUR / MS);
+        net.skewClock(0, 48 * HOUR / MS);
         net.run(5 * SECOND);
         net.heal();
         net.run(180 * SECOND);
         for (int node = 1; node < 3; node++) assertThat(lost(node)).containsExactly("1..1");
     }
 
-    /** Node 1 confirms the message, or publishes it, and dies. The clock of node 0 is then the only one that counts. */
+    /** Node 1 acks or publishes the message and dies. Node 0 is then the only holder, so only its clock matters. */
     @ParameterizedTest(name = "published by {0}, {1} s before the others miss two members, retained for {2} min")
     @CsvSource({"0, 0, 1", "1, 0, 1", "0, 5, 1", "0, 0, 600"})
     void aClockThatGoesForwardAtTheLastHolderHidesNoLoss(int publisher, int unnoticedSeconds, int retentionMinutes) {
         start(4);
-        net.passes((from, to) -> from / 2 == to / 2);
+        net.packetFilter((from, to) -> from / 2 == to / 2);
         if (unnoticedSeconds == 0) net.partition(0, 0, 1, 1);
         net.run(SECOND);
-        net.ask(
+        net.submit(
                 publisher,
                 new TopicCommand.Publish("t", Guarantee.RELIABLE, retentionMinutes * MINUTE_MILLIS, new byte[3]));
         net.run(unnoticedSeconds * SECOND);
         net.partition(0, 0, 1, 1);
         net.run(5 * SECOND);
         net.crash(1);
-        net.drift(0, 48 * HOUR / MS);
+        net.skewClock(0, 48 * HOUR / MS);
         net.run(5 * SECOND);
         net.heal();
         net.run(5 * SECOND); // the first reminders get lost
-        net.passes((from, to) -> true);
+        net.packetFilter((from, to) -> true);
         net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
         for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
     }
@@ -363,35 +364,35 @@ class TopicNetTest {
         net.run(90 * SECOND);
         net.heal();
         net.run(1);
-        for (int node = 0; node < 2; node++) net.drift(node, 48 * HOUR / MS);
+        for (int node = 0; node < 2; node++) net.skewClock(node, 48 * HOUR / MS);
         net.run(60 * SECOND);
         assertThat(lost(2)).containsExactly("1..1");
     }
 
     @Test
-    void aMachineThatLosesItsNetworkAndSleepsForDaysReportsNoLossToThoseWhoHadItsMessages() {
+    void aPublisherSuspendedForDaysCausesNoFalseLossReports() {
         start(3);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(2 * SECOND);
         net.partition(0, 1, 1);
         net.run(5 * SECOND);
-        net.sleep(0, 48 * HOUR);
+        net.suspend(0, 48 * HOUR);
         net.run(48 * HOUR + 5 * SECOND);
         net.heal();
         net.run(HOUR);
         for (int node = 1; node < 3; node++) assertThat(lost(node)).isEmpty();
     }
 
-    /** Members that have failed for long count as left before they are forgotten. */
+    /** Members that have been failed for long are marked as left before they are reaped. */
     @Test
     void aPartitionThatHealsWhileItsOtherSideCountsAsLeftIsReported() {
         start(4);
         net.partition(0, 0, 1, 1);
         net.run(72 * HOUR);
         for (int i = 2; i < 4; i++) {
-            Member left = net.moment(i).self().withStatus(Status.LEFT, 0);
+            Member left = net.context(i).self().withStatus(Status.LEFT, 0);
             Evidence evidence = new Evidence(0, Status.LEFT, 0, "n0", List.of(), List.of(), 0, null, 0, "it failed");
-            net.give(
+            net.inject(
                     0,
                     new Input.MembershipChanged<>(
                             new MemberChanged(Kind.LEFT, left, left.withStatus(Status.FAILED, 0), evidence)));
@@ -401,23 +402,23 @@ class TopicNetTest {
         assertThat(lost(0)).containsExactly("unknown");
     }
 
-    /** Its own clock stands still, so that the second time seems to follow at once. */
+    /** Its monotonic clock stops, so the second suspend seems to follow immediately. */
     @Test
-    void aMachineThatSleepsForDaysTwiceLearnsTwiceThatItMayHaveMissedMessages() {
+    void twoLongSuspendsAreReportedSeparately() {
         start(3);
         for (int i = 0; i < 2; i++) {
-            net.sleep(2, 48 * HOUR);
+            net.suspend(2, 48 * HOUR);
             net.run(48 * HOUR + 10 * SECOND);
         }
         assertThat(lost(2)).containsExactly("unknown", "unknown");
     }
 
     @Test
-    void aMachineThatSleptForDaysGivesNobodyItsOldMessages() {
+    void aHostSuspendedForDaysServesNoExpiredMessages() {
         start(3);
-        net.ask(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 22 * 60 * MINUTE_MILLIS, new byte[3]));
+        net.submit(0, new TopicCommand.Publish("t", Guarantee.RELIABLE, 22 * 60 * MINUTE_MILLIS, new byte[3]));
         net.run(60 * SECOND);
-        net.sleep(2, 60 * HOUR);
+        net.suspend(2, 60 * HOUR);
         net.run(60 * HOUR);
         List<TopicMessage> sent = new ArrayList<>();
         net.observe(new ProtocolNet.Observer<>() {
@@ -427,8 +428,8 @@ class TopicNetTest {
                     sent.add(message);
             }
         });
-        long source = delivered(2).getFirst().publisher().key();
-        net.give(2, new Input.Received<>(net.address(1), new TopicMessage.Want(source, 1, 1, false)));
+        long publisherId = delivered(2).getFirst().publisher().key();
+        net.inject(2, new Input.Received<>(net.address(1), new TopicMessage.Want(publisherId, 1, 1, false)));
         net.run(SECOND);
         assertThat(sent).isEmpty();
     }
@@ -438,52 +439,52 @@ class TopicNetTest {
     void messagesThatAreTooOldWhenTheyArriveAreReportedLost() {
         start(3);
         net.run(3 * HOUR);
-        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
-        var answer = new TopicMessage.Payload(source.key(), source, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
+        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
+        var response = new TopicMessage.Payload(publisherId.key(), publisherId, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
-            net.give(2, new Input.Received<>(net.address(0), answer));
+            net.inject(2, new Input.Received<>(net.address(0), response));
         }
         assertThat(lost(2)).containsExactly("1..5");
         assertThat(delivered(2)).isEmpty();
     }
 
-    /** It lay in the socket's buffer. Others may have forgotten it, and would take it for a new one. */
+    /** The message was queued in the socket buffer. Others may have dropped their logs and would deliver it again. */
     @Test
-    void aMessageThatWaitedWhileTheProcessStoodStillIsAsOldAsThePause() {
+    void aMessageQueuedDuringAPauseAgesByThatPause() {
         start(3);
-        PublisherId source = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
-        var message = new TopicMessage.Payload(source.key(), source, 1, 0, 0, false, new byte[3], null);
-        net.give(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(60 * HOUR, 1)));
-        net.give(2, new Input.Received<>(net.address(0), message));
+        PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
+        var message = new TopicMessage.Payload(publisherId.key(), publisherId, 1, 0, 0, false, new byte[3], null);
+        net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(60 * HOUR, 1)));
+        net.inject(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).isEmpty();
         net.run(2 * SECOND);
-        net.give(2, new Input.Received<>(net.address(0), message));
+        net.inject(2, new Input.Received<>(net.address(0), message));
         assertThat(delivered(2)).hasSize(1);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void newNeighboursOfAPartialViewAreNoHealedPartition(boolean partial) {
-        var net = net(partial);
+    void newNeighboursOfAPartialViewAreNoHealedPartition(boolean partialView) {
+        var net = net(partialView);
         net.add(4);
         net.run(30 * HOUR);
         for (int i = 2; i < 4; i++) {
-            Member member = net.moment(i).self(); // it has run all the time
+            Member member = net.context(i).self(); // it has run all the time
             Evidence evidence =
                     new Evidence(0, Status.ALIVE, 0, member.name(), List.of(), List.of(), 0, null, 0, "it joined");
-            net.give(0, new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member, null, evidence)));
+            net.inject(0, new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member, null, evidence)));
         }
-        assertThat(net.events().stream().filter(one -> one.event() instanceof TopicEvent.Missed))
-                .hasSize(partial ? 0 : 1);
+        assertThat(net.events().stream().filter(item -> item.event() instanceof TopicEvent.Missed))
+                .hasSize(partialView ? 0 : 1);
     }
 
     private List<String> lost(int node) {
         List<String> lost = new ArrayList<>();
-        for (var one : net.events()) {
-            if (one.node() != node) continue;
-            if (one.event() instanceof Lost(PublisherId source, long first, long last)) lost.add(first + ".." + last);
-            if (one.event() instanceof TopicEvent.Missed) lost.add("unknown");
+        for (var item : net.events()) {
+            if (item.node() != node) continue;
+            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last)) lost.add(first + ".." + last);
+            if (item.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }
         return lost;
     }
@@ -510,19 +511,19 @@ class TopicNetTest {
         for (int node = 0; node < 6; node++) {
             assertThat(net.node(node).context.logs.size()).isPositive();
             assertThat(net.node(node).nextDeadlineNanos())
-                    .as("remembered sources need no timer")
+                    .as("empty logs need no timer")
                     .isGreaterThan(net.nowNanos() + HOUR);
         }
     }
 
     @Test
-    void aMemberThatWasAwayReceivesAMessageOnEachOfManyTopics() {
+    void aPartitionedMemberCatchesUpOnManyTopics() {
         start(3);
         net.partition(0, 0, 1);
         int topics = 15_000;
         for (int i = 0; i < topics; i++) {
             assertThat(publish(0, "request-" + i, Guarantee.RELIABLE, new byte[5])
-                            .refusal())
+                            .rejection())
                     .isNull();
             if (i % 10 == 0) net.run(MS);
         }
@@ -534,11 +535,11 @@ class TopicNetTest {
         net.run(60 * SECOND);
         long before = net.bytes();
         net.run(60 * SECOND);
-        assertThat(net.bytes() - before).as("silence once all have all").isZero();
+        assertThat(net.bytes() - before).as("no traffic after convergence").isZero();
     }
 
     @Test
-    void moreTopicsThanANodeRemembersBringNothingBack() {
+    void evictingLogsCausesNoDuplicateDelivery() {
         var small = new ProtocolNet<TopicMessage, TopicCommand, TopicProtocol>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
@@ -548,14 +549,14 @@ class TopicNetTest {
         small.run(5 * SECOND);
         int topics = 5_000;
         for (int i = 0; i < topics; i++) {
-            small.ask(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS, new byte[3]));
+            small.submit(i % 2, new TopicCommand.Publish("t" + i, Guarantee.RELIABLE, MINUTE_MILLIS, new byte[3]));
             small.run(MS);
         }
         small.run(120 * SECOND);
         assertThat(small.node(3).context.logs.size()).isLessThan(topics / 2);
         assertThat(small.events())
                 .hasSize(4 * topics)
-                .allSatisfy(one -> assertThat(one.event()).isInstanceOf(Delivered.class));
+                .allSatisfy(item -> assertThat(item.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
         small.run(HOUR);
         assertThat((small.bytes() - before) / 3_600 / 4)
@@ -571,7 +572,7 @@ class TopicNetTest {
         net.run(SECOND / 2);
         int links = 20 * RingNeighbors.RINGS;
         assertThat(net.messages() - before)
-                .as("payloads, confirmations and announcements")
+                .as("payloads, acks and announcements")
                 .isBetween(2 * 19L, 2 * 19L + links - 19);
     }
 
@@ -579,25 +580,25 @@ class TopicNetTest {
     void membersThatReceiveNothingForASecondHaveAWholeBurstASecondLater() {
         start(20);
         assertThat(burst(5_000, 0)).isLessThan(SECOND / 2);
-        net.passes((from, to) -> to != 7 && to != 11);
+        net.packetFilter((from, to) -> to != 7 && to != 11);
         assertThat(burst(5_000, SECOND)).isLessThan(2 * SECOND);
     }
 
     @Test
     void aBurstTakesAtMostThreeTimesAsLongIfFivePercentOfAllPacketsAreLost() {
         start(20);
-        long calmNanos = burst(5_000, 0);
+        long losslessNanos = burst(5_000, 0);
         net.loss(0.05);
-        assertThat(burst(5_000, 0)).isLessThan(3 * calmNanos);
+        assertThat(burst(5_000, 0)).isLessThan(3 * losslessNanos);
     }
 
-    /** Publishes that many messages at once and returns how long it takes until everybody has them. */
-    private long burst(int messages, long deafNanos) {
+    /** Publishes that many messages at once and returns the time until all nodes have them. */
+    private long burst(int messages, long blackoutNanos) {
         long begin = net.nowNanos();
         long before = net.node(0).metrics().published();
         for (int i = 0; i < messages; i++) publish(0, "burst", Guarantee.RELIABLE, new byte[128]);
-        net.run(deafNanos);
-        net.passes((from, to) -> true);
+        net.run(blackoutNanos);
+        net.packetFilter((from, to) -> true);
         boolean complete = net.runUntil(
                 () -> {
                     for (int i = 1; i < net.size(); i++)
@@ -613,11 +614,11 @@ class TopicNetTest {
     void aPublisherLearnsWithinMillisecondsThatAllHaveItsMessage() {
         start(50);
         var published = publish(3, "t", Guarantee.RELIABLE, new byte[3]);
-        PublisherId source = ((TopicCommand.Published) published.result()).publisher();
-        net.ask(3, new TopicCommand.CountDeliveries(source, 1));
+        PublisherId publisherId = ((TopicCommand.Published) published.result()).publisher();
+        net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
         net.run(50 * MS);
-        var answer = net.ask(3, new TopicCommand.CountDeliveries(source, 1));
-        assertThat(answer.result()).isEqualTo(new TopicCommand.Delivery(1, 50, 50));
+        var response = net.submit(3, new TopicCommand.CountDeliveries(publisherId, 1));
+        assertThat(response.result()).isEqualTo(new TopicCommand.Delivery(1, 50, 50));
     }
 
     @Test
@@ -640,11 +641,11 @@ class TopicNetTest {
     }
 
     @Test
-    void aMemberWhoseMachineSleptForgetsASourceWhenTheOthersDo() {
+    void aSuspendedMemberDropsAPublisherWhenTheOthersDo() {
         start(3);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(10 * SECOND);
-        net.sleep(2, 10 * HOUR);
+        net.suspend(2, 10 * HOUR);
         net.run(22 * HOUR);
         long before = net.bytes();
         net.run(HOUR);

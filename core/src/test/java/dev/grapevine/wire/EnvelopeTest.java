@@ -24,8 +24,8 @@ class EnvelopeTest {
         return key;
     }
 
-    private static Envelope envelope(boolean sealed) {
-        return new Envelope("c", sealed ? KeyRing.of(OLD) : null, 42);
+    private static Envelope envelope(boolean encrypted) {
+        return new Envelope("c", encrypted ? KeyRing.of(OLD) : null, 42);
     }
 
     private static byte[] pack(Envelope envelope, String body, int at) {
@@ -47,37 +47,37 @@ class EnvelopeTest {
         return body;
     }
 
-    private static void refuses(Envelope envelope, byte[] packet, Reason reason) {
+    private static void assertRejects(Envelope envelope, byte[] packet, Reason reason) {
         assertThatThrownBy(() -> envelope.body(ByteBuffer.wrap(packet)))
                 .isInstanceOfSatisfying(
                         MalformedPacketException.class,
                         e -> assertThat(e.reason()).isEqualTo(reason));
     }
 
-    @ParameterizedTest(name = "sealed: {0}")
+    @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void aPacketIsOpenedByAnotherNodeOfTheCluster(boolean sealed) {
+    void aPacketIsDecodedByAnotherNodeOfTheCluster(boolean encrypted) {
         for (String body : new String[] {"", "x", "a body of some length".repeat(10)}) {
-            byte[] packet = pack(envelope(sealed), body, 4);
-            assertThat(packet).hasSize(body.length() + envelope(sealed).overheadBytes());
-            assertThat(unpack(envelope(sealed), packet)).isEqualTo(body);
+            byte[] packet = pack(envelope(encrypted), body, 4);
+            assertThat(packet).hasSize(body.length() + envelope(encrypted).overheadBytes());
+            assertThat(unpack(envelope(encrypted), packet)).isEqualTo(body);
             ByteBuffer direct = ByteBuffer.allocateDirect(512)
                     .position(7)
                     .put(packet)
                     .flip()
                     .position(7);
             String read = StandardCharsets.US_ASCII
-                    .decode(envelope(sealed).body(direct))
+                    .decode(envelope(encrypted).body(direct))
                     .toString();
             assertThat(read).isEqualTo(body);
         }
     }
 
-    @ParameterizedTest(name = "sealed: {0}")
+    @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void everyChangedByteIsNoticed(boolean sealed) {
-        byte[] packet = pack(envelope(sealed), "a body");
-        Envelope receiver = envelope(sealed);
+    void everyChangedByteIsNoticed(boolean encrypted) {
+        byte[] packet = pack(envelope(encrypted), "a body");
+        Envelope receiver = envelope(encrypted);
         for (int at = 0; at < packet.length; at++) {
             for (int bit = 0; bit < 8; bit++) {
                 byte[] tampered = packet.clone();
@@ -90,53 +90,53 @@ class EnvelopeTest {
         assertThat(unpack(receiver, packet)).isEqualTo("a body");
     }
 
-    @ParameterizedTest(name = "sealed: {0}")
+    @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void everyChangedLengthIsNoticed(boolean sealed) {
-        byte[] packet = pack(envelope(sealed), "a body");
+    void everyChangedLengthIsNoticed(boolean encrypted) {
+        byte[] packet = pack(envelope(encrypted), "a body");
         for (int length = 0; length < packet.length + 3; length++) {
             byte[] other = Arrays.copyOf(packet, length);
             if (length != packet.length)
-                assertThatThrownBy(() -> envelope(sealed).body(ByteBuffer.wrap(other)))
+                assertThatThrownBy(() -> envelope(encrypted).body(ByteBuffer.wrap(other)))
                         .isInstanceOf(MalformedPacketException.class);
         }
     }
 
     @Test
-    void everyRefusalHasAReason() {
-        byte[] clear = pack(envelope(false), "x");
-        byte[] sealed = pack(envelope(true), "x");
-        refuses(envelope(false), sealed, Reason.ENCRYPTION_MISMATCH);
-        refuses(envelope(true), clear, Reason.ENCRYPTION_MISMATCH);
-        refuses(new Envelope("d", null, 1), clear, Reason.OTHER_CLUSTER);
-        refuses(new Envelope("d", KeyRing.of(OLD), 1), sealed, Reason.OTHER_CLUSTER);
-        refuses(new Envelope("c", KeyRing.of(NEW), 1), sealed, Reason.UNKNOWN_KEY);
-        refuses(envelope(false), Arrays.copyOf(clear, 6), Reason.TRUNCATED);
-        refuses(envelope(true), Arrays.copyOf(sealed, 33), Reason.TRUNCATED);
-        byte[] later = clear.clone();
+    void everyRejectionHasAReason() {
+        byte[] plaintext = pack(envelope(false), "x");
+        byte[] encrypted = pack(envelope(true), "x");
+        assertRejects(envelope(false), encrypted, Reason.ENCRYPTION_MISMATCH);
+        assertRejects(envelope(true), plaintext, Reason.ENCRYPTION_MISMATCH);
+        assertRejects(new Envelope("d", null, 1), plaintext, Reason.OTHER_CLUSTER);
+        assertRejects(new Envelope("d", KeyRing.of(OLD), 1), encrypted, Reason.OTHER_CLUSTER);
+        assertRejects(new Envelope("c", KeyRing.of(NEW), 1), encrypted, Reason.UNKNOWN_KEY);
+        assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
+        assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
+        byte[] later = plaintext.clone();
         later[0] = 0x20;
-        refuses(envelope(false), later, Reason.UNKNOWN_VERSION);
-        byte[] damaged = clear.clone();
-        damaged[7] ^= 1;
-        refuses(envelope(false), damaged, Reason.BAD_CHECKSUM);
-        byte[] forged = sealed.clone();
+        assertRejects(envelope(false), later, Reason.UNKNOWN_VERSION);
+        byte[] corrupt = plaintext.clone();
+        corrupt[7] ^= 1;
+        assertRejects(envelope(false), corrupt, Reason.BAD_CHECKSUM);
+        byte[] forged = encrypted.clone();
         forged[20] ^= 1;
-        refuses(envelope(true), forged, Reason.DECRYPTION_FAILED);
+        assertRejects(envelope(true), forged, Reason.DECRYPTION_FAILED);
     }
 
     @Test
     void anotherKeyUnderTheSameIdIsTriedToo() {
-        int wanted = KeyRing.of(OLD).ids().getFirst();
+        int keyId = KeyRing.of(OLD).ids().getFirst();
         int seed = 3;
-        while (!KeyRing.of(wide(seed)).ids().getFirst().equals(wanted)) seed++;
-        byte[] twin = wide(seed);
+        while (!KeyRing.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
+        byte[] collidingKey = numberedKey(seed);
         byte[] packet = pack(envelope(true), "x");
-        refuses(new Envelope("c", KeyRing.of(twin), 1), packet, Reason.DECRYPTION_FAILED);
-        assertThat(unpack(new Envelope("c", KeyRing.of(twin).install(OLD), 1), packet))
+        assertRejects(new Envelope("c", KeyRing.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
+        assertThat(unpack(new Envelope("c", KeyRing.of(collidingKey).install(OLD), 1), packet))
                 .isEqualTo("x");
     }
 
-    private static byte[] wide(int seed) {
+    private static byte[] numberedKey(int seed) {
         return ByteBuffer.allocate(KeyRing.KEY_BYTES).putInt(seed).array();
     }
 
@@ -162,7 +162,7 @@ class EnvelopeTest {
             node.changeKeys(ring -> ring.remove(OLD));
             bothWays.run();
         }
-        refuses(a, late, Reason.UNKNOWN_KEY);
+        assertRejects(a, late, Reason.UNKNOWN_KEY);
     }
 
     @Test
@@ -170,9 +170,9 @@ class EnvelopeTest {
         KeyRing ring = KeyRing.of(OLD);
         assertThat(ring.install(OLD)).isSameAs(ring);
         assertThatThrownBy(() -> ring.remove(OLD)).hasMessageContaining("use another one first");
-        assertThatThrownBy(() -> ring.use(NEW)).hasMessageContaining("add it first");
-        assertThatThrownBy(() -> ring.remove(NEW)).hasMessageContaining("add it first");
-        assertThatThrownBy(() -> KeyRing.of(new byte[16])).hasMessageContaining("32 bytes, not 16");
+        assertThatThrownBy(() -> ring.use(NEW)).hasMessageContaining("install it first");
+        assertThatThrownBy(() -> ring.remove(NEW)).hasMessageContaining("install it first");
+        assertThatThrownBy(() -> KeyRing.of(new byte[16])).hasMessageContaining("32 bytes: 16");
         KeyRing full = ring;
         for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.install(key(i));
         KeyRing last = full;
@@ -180,20 +180,20 @@ class EnvelopeTest {
         assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
     }
 
-    /** Key and nonce: the salt in bytes 4 to 9 determines the key. */
+    /** Returns the salt and nonce; the salt in bytes 4 to 9 determines the key. */
     private static ByteBuffer nonce(byte[] packet) {
         return ByteBuffer.wrap(Arrays.copyOfRange(packet, 4, 22));
     }
 
     @Test
     void noNonceIsUsedTwice() {
-        Envelope one = new Envelope("c", KeyRing.of(OLD), 1);
+        Envelope first = new Envelope("c", KeyRing.of(OLD), 1);
         Envelope other = new Envelope("c", KeyRing.of(OLD), 2);
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
-            if (i == packets / 2) one.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
-            nonces.add(nonce(pack(one, "x")));
+            if (i == packets / 2) first.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
+            nonces.add(nonce(pack(first, "x")));
             nonces.add(nonce(pack(other, "x")));
         }
         assertThat(nonces).hasSize(2 * packets);
@@ -218,7 +218,7 @@ class EnvelopeTest {
     }
 
     @Test
-    void aPacketOpensOnlyForItsReceiver() {
+    void aPacketDecryptsOnlyForItsReceiver() {
         ByteBuffer packet = ByteBuffer.allocate(100);
         Envelope sender = envelope(true);
         sender.beginPacket(packet);

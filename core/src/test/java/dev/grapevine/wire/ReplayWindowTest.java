@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ReplayWindowTest {
     @Test
-    void reorderedAndLostPacketsDoNoHarmAndNoPacketCountsTwice() {
+    void reorderingAndLossAreToleratedAndNoPacketIsAcceptedTwice() {
         ReplayWindow window = new ReplayWindow();
         Random random = new Random(1);
         Set<Long> arrived = new HashSet<>();
@@ -31,7 +31,7 @@ class ReplayWindowTest {
     }
 
     @Test
-    void aPacketThatWasOvertakenLongAgoDoesNotCount() {
+    void aPacketThatWasOvertakenLongAgoIsRejected() {
         ReplayWindow window = new ReplayWindow();
         long second = 1_000_000_000L;
         for (int i = 1; i <= 30; i++)

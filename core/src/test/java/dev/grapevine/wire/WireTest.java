@@ -23,7 +23,7 @@ class WireTest {
         return ByteBuffer.wrap(bytes);
     }
 
-    private static void isMalformed(Reason reason, int offset, ThrowingCallable read) {
+    private static void assertMalformed(Reason reason, int offset, ThrowingCallable read) {
         assertThatThrownBy(read).isInstanceOfSatisfying(MalformedPacketException.class, e -> {
             assertThat(e.reason()).isEqualTo(reason);
             assertThat(e.offset()).isEqualTo(offset);
@@ -32,7 +32,7 @@ class WireTest {
     }
 
     /** Every prefix of a valid encoding is malformed as truncated. */
-    private void isTruncatedAtEveryPrefix(Function<ByteBuffer, ?> read) {
+    private void assertEveryPrefixIsTruncated(Function<ByteBuffer, ?> read) {
         buffer.flip();
         for (int length = 0; length < buffer.limit(); length++) {
             ByteBuffer prefix = buffer.duplicate().limit(length);
@@ -56,22 +56,22 @@ class WireTest {
         "-1, 10",
         "-9223372036854775808, 10"
     })
-    void aVarintIsAsLongAsItMustBeAndComesBack(long value, int size) {
+    void aVarintIsMinimalAndRoundTrips(long value, int size) {
         assertThat(Wire.varintSize(value)).isEqualTo(size);
         Wire.putVarint(buffer, value);
         assertThat(buffer.position()).isEqualTo(size);
         assertThat(Wire.varint(buffer.flip())).isEqualTo(value);
         assertThat(buffer.hasRemaining()).isFalse();
-        isTruncatedAtEveryPrefix(Wire::varint);
+        assertEveryPrefixIsTruncated(Wire::varint);
     }
 
     @Test
     void aVarintThatIsPaddedOrTooLongIsMalformed() {
-        isMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(0x80, 0)));
-        isMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 2)));
-        isMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 129, 0)));
-        isMalformed(Reason.TOO_LARGE, 0, () -> Wire.varint(bytes(11), 10));
-        isMalformed(
+        assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(0x80, 0)));
+        assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 2)));
+        assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 129, 0)));
+        assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.varint(bytes(11), 10));
+        assertMalformed(
                 Reason.TOO_LARGE,
                 0,
                 () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 1), Long.MAX_VALUE));
@@ -80,7 +80,7 @@ class WireTest {
 
     @ParameterizedTest(name = "\"{0}\"")
     @ValueSource(strings = {"", "a", "grapevine", "größe", "漢字", "🍇", "a🍇ß漢", "\u0000\u007f\u0080\u07ff\u0800\uffff"})
-    void aTextIsWrittenAsTheJdkWritesUtf8(String text) {
+    void aStringIsEncodedLikeTheJdksUtf8(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         assertThat(Wire.utf8Size(text)).isEqualTo(utf8.length);
         Wire.putString(buffer, text);
@@ -95,7 +95,7 @@ class WireTest {
                 ByteBuffer.allocateDirect(64).put(buffer.duplicate().rewind()).flip();
         assertThat(Wire.string(direct, 100)).isEqualTo(text);
         buffer.position(buffer.limit());
-        isTruncatedAtEveryPrefix(from -> Wire.string(from, 100));
+        assertEveryPrefixIsTruncated(from -> Wire.string(from, 100));
     }
 
     @Test
@@ -106,13 +106,13 @@ class WireTest {
     }
 
     @Test
-    void theLengthOfATextIsCheckedBeforeItsBytesAreRead() {
-        isMalformed(Reason.TOO_LARGE, 0, () -> Wire.string(bytes(5, 'a'), 4));
-        isMalformed(Reason.TOO_LARGE, 0, () -> Wire.bytes(bytes(255, 255, 255, 255, 7), 1 << 20));
-        isMalformed(Reason.TRUNCATED, 2, () -> Wire.bytes(bytes(100, 'a'), 1 << 20));
-        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(2, 0xC0, 0x80), 4)); // an overlong NUL
-        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(3, 0xED, 0xA0, 0x80), 4)); // a surrogate
-        isMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(1, 0xFF), 4));
+    void theLengthOfAStringIsCheckedBeforeItsBytesAreRead() {
+        assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.string(bytes(5, 'a'), 4));
+        assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.bytes(bytes(255, 255, 255, 255, 7), 1 << 20));
+        assertMalformed(Reason.TRUNCATED, 2, () -> Wire.bytes(bytes(100, 'a'), 1 << 20));
+        assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(2, 0xC0, 0x80), 4)); // an overlong NUL
+        assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(3, 0xED, 0xA0, 0x80), 4)); // a surrogate
+        assertMalformed(Reason.BAD_UTF8, 1, () -> Wire.string(bytes(1, 0xFF), 4));
     }
 
     @ParameterizedTest
@@ -122,12 +122,12 @@ class WireTest {
         Wire.putAddress(buffer, address);
         assertThat(buffer.position()).isEqualTo(Wire.addressSize(address));
         assertThat(Wire.address(buffer.flip())).isEqualTo(address);
-        isTruncatedAtEveryPrefix(Wire::address);
+        assertEveryPrefixIsTruncated(Wire::address);
     }
 
     @Test
     void anAddressOfNoKnownVersionIsMalformed() {
-        isMalformed(Reason.BAD_VALUE, 0, () -> Wire.address(bytes(5, 0, 0, 0, 0, 0, 0)));
+        assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.address(bytes(5, 0, 0, 0, 0, 0, 0)));
     }
 
     @Test
@@ -135,9 +135,9 @@ class WireTest {
         assertThat(Wire.u8(bytes(255))).isEqualTo(255);
         assertThat(Wire.i32(bytes(0x80, 0, 0, 1))).isEqualTo(0x80000001);
         assertThat(Wire.i64(bytes(0x80, 0, 0, 0, 0, 0, 0, 1))).isEqualTo(0x8000_0000_0000_0001L);
-        isMalformed(Reason.TRUNCATED, 0, () -> Wire.u8(bytes()));
-        isMalformed(Reason.TRUNCATED, 3, () -> Wire.i32(bytes(0, 0, 0)));
-        isMalformed(Reason.TRUNCATED, 7, () -> Wire.i64(bytes(0, 0, 0, 0, 0, 0, 0)));
+        assertMalformed(Reason.TRUNCATED, 0, () -> Wire.u8(bytes()));
+        assertMalformed(Reason.TRUNCATED, 3, () -> Wire.i32(bytes(0, 0, 0)));
+        assertMalformed(Reason.TRUNCATED, 7, () -> Wire.i64(bytes(0, 0, 0, 0, 0, 0, 0)));
         Fields.writer(buffer).bytes(new byte[200], 200);
         assertThat(Wire.bytes(buffer.flip(), 200)).hasSize(200);
     }

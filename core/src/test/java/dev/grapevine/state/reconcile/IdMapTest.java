@@ -40,19 +40,19 @@ class IdMapTest {
     void theSummaryDependsOnTheIdsAndNotOnTheirHistory(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         long[] ids = random.longs(2000).toArray();
-        IdMap<Long> straight = IdSets.of(ids);
-        IdMap<Long> detour = new IdMap<>();
+        IdMap<Long> direct = IdSets.of(ids);
+        IdMap<Long> churned = new IdMap<>();
         for (int i = ids.length - 1; i >= 0; i--) {
-            detour.put(~ids[i], 0L);
-            detour.put(ids[i], 0L);
+            churned.put(~ids[i], 0L);
+            churned.put(ids[i], 0L);
         }
-        for (long id : ids) detour.remove(~id);
-        assertThat(detour.digest()).isEqualTo(straight.digest());
-        assertThat(detour.summary().symbols().sums).isEqualTo(straight.summary().symbols().sums);
-        assertThat(detour.summary().describe(1).votes())
-                .isEqualTo(straight.summary().describe(1).votes());
-        straight.remove(ids[7]);
-        assertThat(detour.digest()).isNotEqualTo(straight.digest());
+        for (long id : ids) churned.remove(~id);
+        assertThat(churned.digest()).isEqualTo(direct.digest());
+        assertThat(churned.summary().symbols().sums).isEqualTo(direct.summary().symbols().sums);
+        assertThat(churned.summary().describe(1).votes())
+                .isEqualTo(direct.summary().describe(1).votes());
+        direct.remove(ids[7]);
+        assertThat(churned.digest()).isNotEqualTo(direct.digest());
     }
 
     /** The symbols that a map stores equal those of an encoder for its ids. */
@@ -60,10 +60,10 @@ class IdMapTest {
     @ValueSource(longs = {1, 2, 3})
     void theStoredSymbolsEqualThoseOfAnEncoder(long seed) {
         long[] ids = new SplittableRandom(seed).longs(300).toArray();
-        CodedSymbols kept = IdSets.of(ids).summary().symbols();
-        CodedSymbols made = new RatelessEncoder(ids).next(SetSummary.CACHED_SYMBOLS);
-        assertThat(kept.sums).isEqualTo(made.sums);
-        assertThat(kept.checks).isEqualTo(made.checks);
-        assertThat(kept.counts).isEqualTo(made.counts);
+        CodedSymbols cached = IdSets.of(ids).summary().symbols();
+        CodedSymbols encoded = new RatelessEncoder(ids).next(SetSummary.CACHED_SYMBOLS);
+        assertThat(cached.sums).isEqualTo(encoded.sums);
+        assertThat(cached.checks).isEqualTo(encoded.checks);
+        assertThat(cached.counts).isEqualTo(encoded.counts);
     }
 }

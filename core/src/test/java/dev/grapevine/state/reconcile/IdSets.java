@@ -4,18 +4,18 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /** Two sets of random ids with a given number of differences. */
-record IdSets(long[] ours, long[] theirs, long[] onlyOurs, long[] onlyTheirs) {
-    static IdSets differing(int common, int onlyOurs, int onlyTheirs, RandomGenerator random) {
-        long[] ids = new long[common + onlyOurs + onlyTheirs];
+record IdSets(long[] local, long[] remote, long[] localOnly, long[] remoteOnly) {
+    static IdSets differing(int common, int localOnly, int remoteOnly, RandomGenerator random) {
+        long[] ids = new long[common + localOnly + remoteOnly];
         for (int i = 0; i < ids.length; i++) ids[i] = random.nextLong() >>> 16;
-        long[] ours = Arrays.copyOf(ids, common + onlyOurs);
-        long[] theirs = Arrays.copyOf(ids, common + onlyTheirs);
-        System.arraycopy(ids, common + onlyOurs, theirs, common, onlyTheirs);
+        long[] local = Arrays.copyOf(ids, common + localOnly);
+        long[] remote = Arrays.copyOf(ids, common + remoteOnly);
+        System.arraycopy(ids, common + localOnly, remote, common, remoteOnly);
         return new IdSets(
-                ours,
-                theirs,
-                Arrays.copyOfRange(ours, common, ours.length),
-                Arrays.copyOfRange(theirs, common, theirs.length));
+                local,
+                remote,
+                Arrays.copyOfRange(local, common, local.length),
+                Arrays.copyOfRange(remote, common, remote.length));
     }
 
     static IdMap<Long> of(long[] ids) {

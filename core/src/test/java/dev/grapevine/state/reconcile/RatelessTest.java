@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
@@ -15,13 +16,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RatelessTest {
     private static int symbolsNeeded(IdSets sets, int first, int step) {
-        RatelessEncoder theirs = new RatelessEncoder(sets.theirs());
-        RatelessEncoder ours = new RatelessEncoder(sets.ours());
+        RatelessEncoder remote = new RatelessEncoder(sets.remote());
+        RatelessEncoder local = new RatelessEncoder(sets.local());
         RatelessDecoder decoder = new RatelessDecoder();
-        decoder.add(theirs.next(first), ours.next(first));
-        while (!decoder.isComplete()) decoder.add(theirs.next(step), ours.next(step));
-        assertThat(decoder.remoteOnly()).containsExactlyInAnyOrder(sets.onlyTheirs());
-        assertThat(decoder.localOnly()).containsExactlyInAnyOrder(sets.onlyOurs());
+        decoder.add(remote.next(first), local.next(first));
+        while (!decoder.isComplete()) decoder.add(remote.next(step), local.next(step));
+        assertThat(decoder.remoteOnly()).containsExactlyInAnyOrder(sets.remoteOnly());
+        assertThat(decoder.localOnly()).containsExactlyInAnyOrder(sets.localOnly());
         return decoder.received();
     }
 
@@ -41,7 +42,8 @@ class RatelessTest {
         "4096, 1.362, .014, 8",
         "16384, 1.353, .006, 3"
     })
-    void symbolsPerDifferenceAreThePublishedOnes(int differences, double expected, double deviation, int runs) {
+    void symbolsPerDifferenceAreThePublishedOnes(int differences, double expected, double deviation, int nightlyRuns) {
+int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         SplittableRandom random = new SplittableRandom(differences);
         long symbols = 0;
         int first = differences < 1000 ? 1 : differences * 6 / 5;
@@ -71,7 +73,7 @@ class RatelessTest {
     void symbolsAreReadAsWrittenAndEveryPrefixIsMalformed() {
         SplittableRandom random = new SplittableRandom(11);
         IdSets sets = IdSets.differing(0, 5000, 0, random);
-        RatelessEncoder encoder = new RatelessEncoder(sets.ours());
+        RatelessEncoder encoder = new RatelessEncoder(sets.local());
         encoder.next(3);
         CodedSymbols symbols = encoder.next(20);
         Fields out = Fields.growingWriter();
@@ -82,8 +84,8 @@ class RatelessTest {
         assertThat(read.sums).isEqualTo(symbols.sums);
         assertThat(read.checks).isEqualTo(symbols.checks);
         assertThat(read.counts).isEqualTo(symbols.counts);
-        for (int cut = 0; cut < bytes.limit(); cut++) {
-            ByteBuffer prefix = bytes.duplicate().position(0).limit(cut);
+        for (int length = 0; length < bytes.limit(); length++) {
+            ByteBuffer prefix = bytes.duplicate().position(0).limit(length);
             assertThatThrownBy(() -> symbols.visitFields(Fields.reader(prefix), 3, 20, 5000))
                     .isInstanceOf(MalformedPacketException.class);
         }
@@ -94,7 +96,7 @@ class RatelessTest {
     void hostileSymbolsCostNoMoreThanHonestOnesAndEnd(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         IdSets sets = IdSets.differing(0, 200, 0, random);
-        RatelessEncoder ours = new RatelessEncoder(sets.ours());
+        RatelessEncoder local = new RatelessEncoder(sets.local());
         RatelessDecoder decoder = new RatelessDecoder();
         for (int batch = 0; batch < 50 && !decoder.isCorrupt(); batch++) {
             CodedSymbols symbols = new CodedSymbols(decoder.received(), 20);
@@ -105,7 +107,7 @@ class RatelessTest {
                         : random.nextInt();
                 symbols.counts[i] = random.nextInt(3);
             }
-            decoder.add(symbols, ours.next(20));
+            decoder.add(symbols, local.next(20));
             assertThat(decoder.remoteOnly().length + decoder.localOnly().length).isLessThanOrEqualTo(decoder.received());
         }
         assertThat(decoder.isComplete()).isFalse();

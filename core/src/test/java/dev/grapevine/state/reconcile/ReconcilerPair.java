@@ -11,19 +11,19 @@ import java.util.random.RandomGenerator;
 
 /** Two nodes and a link that carries bytes in order and may lose some. */
 final class ReconcilerPair {
-    record Carried(int to, byte[] bytes) {}
+    record Packet(int to, byte[] bytes) {}
 
     static final long TIMEOUT_NANOS = 2_000_000_000L;
 
     final List<IdMap<Long>> sets;
     final List<Reconciler> nodes = new ArrayList<>();
-    final ArrayDeque<Carried> link = new ArrayDeque<>();
-    final List<Effect.Ended> outcomes = new ArrayList<>();
+    final ArrayDeque<Packet> link = new ArrayDeque<>();
+    final List<Effect.Ended> results = new ArrayList<>();
     final RandomGenerator random;
     final double loss;
     long nowNanos;
     long bytes;
-    long given;
+    long transferred;
     final List<Long> lackedByResponder = new ArrayList<>(); // as reported to the initiator
 
     ReconcilerPair(IdMap<Long> initiator, IdMap<Long> responder, double loss, RandomGenerator random) {
@@ -47,11 +47,11 @@ final class ReconcilerPair {
 
     /** Runs one exchange to its end and transfers all entries. */
     Effect.Ended exchange() {
-        int before = outcomes.size();
+        int before = results.size();
         start();
         while (true) {
             while (!link.isEmpty()) deliver(link.poll());
-            if (outcomes.size() > before) return outcomes.get(before);
+            if (results.size() > before) return results.get(before);
             nowNanos = Math.max(nowNanos, nodes.get(0).nextDeadlineNanos());
 
             perform(nodes.get(0).tick(nowNanos));
@@ -63,7 +63,7 @@ final class ReconcilerPair {
         perform(nodes.get(0).start(address(1), nowNanos));
     }
 
-    void deliver(Carried next) {
+    void deliver(Packet next) {
 
         ReconcileMessage message = decode(next.bytes());
         perform(nodes.get(next.to()).onMessage(address(1 - next.to()), message, nowNanos));
@@ -80,28 +80,28 @@ final class ReconcilerPair {
                         throw new AssertionError(
                                 size + " bytes announced, " + buffer.remaining() + " left: " + message);
                     bytes += size;
-                    if (random.nextDouble() >= loss) link.add(new Carried(to.port() - 1, buffer.array()));
+                    if (random.nextDouble() >= loss) link.add(new Packet(to.port() - 1, buffer.array()));
                 }
-                case Effect.Started begun -> {}
+                case Effect.Started started -> {}
                 case Effect.Ended ended -> {
-                    outcomes.add(ended);
-                    long[] ours = sets.get(0).toArray();
+                    results.add(ended);
+                    long[] localIds = sets.get(0).toArray();
                     boolean lists = ended.method() == Reconciler.Method.FEW;
-                    long[] onlyThere = lists ? sets.get(1).others(ours) : ended.remoteOnly();
-                    long[] onlyHere = lists ? sets.get(1).unknown(ours) : ended.localOnly();
+                    long[] remoteOnly = lists ? sets.get(1).others(localIds) : ended.remoteOnly();
+                    long[] localOnly = lists ? sets.get(1).unknown(localIds) : ended.localOnly();
                     // To list this node's ids and learn which of them the peer lacks, or to request the peer's.
-                    int named = lists ? ours.length + onlyHere.length : onlyThere.length;
-                    bytes += 2 + (long) CodedSymbols.ID_BYTES * named;
-                    give(address(0), onlyThere);
-                    give(ended.peer(), onlyHere);
-                    for (long id : onlyHere) lackedByResponder.add(id);
+                    int listed = lists ? localIds.length + localOnly.length : remoteOnly.length;
+                    bytes += 2 + (long) CodedSymbols.ID_BYTES * listed;
+                    transfer(address(0), remoteOnly);
+                    transfer(ended.peer(), localOnly);
+                    for (long id : localOnly) lackedByResponder.add(id);
                 }
             }
         }
     }
 
-    private void give(Address to, long[] ids) {
-        given += ids.length;
+    private void transfer(Address to, long[] ids) {
+        transferred += ids.length;
         IdMap<Long> from = sets.get(2 - to.port());
         for (long id : ids) if (from.get(id) != null) sets.get(to.port() - 1).put(id, id);
     }

@@ -2,6 +2,7 @@ package dev.grapevine.state.reconcile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.state.reconcile.ReconcileMessage.Status;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
@@ -19,15 +20,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ReconcilerTest {
     private static ReconcilerPair pair(IdSets sets, double loss, SplittableRandom random) {
-        return new ReconcilerPair(IdSets.of(sets.ours()), IdSets.of(sets.theirs()), loss, random);
+        return new ReconcilerPair(IdSets.of(sets.local()), IdSets.of(sets.remote()), loss, random);
     }
 
     private static void add(IdMap<Long> set, long id) {
         set.put(id, id);
     }
 
-    private static void bothHave(ReconcilerPair pair, IdSets sets) {
-        long[] union = LongStream.concat(Arrays.stream(sets.ours()), Arrays.stream(sets.onlyTheirs()))
+    private static void assertBothHaveUnion(ReconcilerPair pair, IdSets sets) {
+        long[] union = LongStream.concat(Arrays.stream(sets.local()), Arrays.stream(sets.remoteOnly()))
                 .sorted()
                 .toArray();
         assertThat(pair.sets.get(0).toArray()).containsExactly(union);
@@ -41,7 +42,7 @@ class ReconcilerTest {
                 pair(IdSets.differing(size, 0, 0, new SplittableRandom(size)), 0, new SplittableRandom(1));
         assertThat(pair.exchange().method()).isEqualTo(Method.SAME);
         assertThat(pair.bytes).isLessThanOrEqualTo(32 - 6); // two messages' headers in a packet take up to 6
-        assertThat(pair.given).isZero();
+        assertThat(pair.transferred).isZero();
     }
 
     /** Bytes besides the entries: 32 for the exchange and 30 per difference (35 for very few); the mean over seeds. */
@@ -57,9 +58,9 @@ class ReconcilerTest {
             roundTrips += pair.exchange().roundTrips();
             assertThat(pair.sets.get(0).digest()).isEqualTo(pair.sets.get(1).digest());
         }
-        assertThat(pair.given).isEqualTo((long) runs * differences);
-        double each = ((double) pair.bytes / runs - 32) / differences;
-        assertThat(each).isLessThanOrEqualTo(differences < 8 ? 35 : 30);
+        assertThat(pair.transferred).isEqualTo((long) runs * differences);
+        double bytesPerDifference = ((double) pair.bytes / runs - 32) / differences;
+        assertThat(bytesPerDifference).isLessThanOrEqualTo(differences < 8 ? 35 : 30);
         assertThat((double) roundTrips / runs).isLessThan(2.5);
     }
 
@@ -72,28 +73,28 @@ class ReconcilerTest {
         "40000, 10000, 1000",
         "60000, 15000, 15000"
     })
-    void manyDifferencesTakeAtMost30BytesEach(int common, int ours, int theirs) {
-        SplittableRandom random = new SplittableRandom(common + ours);
-        IdSets sets = IdSets.differing(common, ours, theirs, random);
+    void manyDifferencesTakeAtMost30BytesEach(int common, int localOnly, int remoteOnly) {
+        SplittableRandom random = new SplittableRandom(common + localOnly);
+        IdSets sets = IdSets.differing(common, localOnly, remoteOnly, random);
         ReconcilerPair pair = pair(sets, 0, random);
-        Effect.Ended outcome = pair.exchange();
-        bothHave(pair, sets);
-        double each = (double) pair.bytes / (ours + theirs);
-        assertThat(each).isLessThanOrEqualTo(30);
-        assertThat(outcome.roundTrips()).isLessThanOrEqualTo(12);
+        Effect.Ended result = pair.exchange();
+        assertBothHaveUnion(pair, sets);
+        double bytesPerDifference = (double) pair.bytes / (localOnly + remoteOnly);
+        assertThat(bytesPerDifference).isLessThanOrEqualTo(30);
+        assertThat(result.roundTrips()).isLessThanOrEqualTo(12);
     }
 
     /** The responder may have removed an entry that only the initiator has. A mistake here would lose the entry. */
     @ParameterizedTest(name = "{1} and {2} differ beside {0}")
     @CsvSource({"50, 20, 60", "50, 60, 20", "100, 40, 50", "30, 10, 300", "1000, 20, 20", "1000, 100, 200"})
-    void noCommonIdCountsAsOneThatOnlyTheInitiatorHas(int common, int ours, int theirs) {
-        SplittableRandom random = new SplittableRandom(common + ours);
-        for (int run = 0; run < 100; run++) {
-            IdSets sets = IdSets.differing(common, ours, theirs, random);
+    void noCommonIdCountsAsOneThatOnlyTheInitiatorHas(int common, int localOnly, int remoteOnly) {
+        SplittableRandom random = new SplittableRandom(common + localOnly);
+        for (int run = 0; run < TestRuns.size(20, 100); run++) {
+            IdSets sets = IdSets.differing(common, localOnly, remoteOnly, random);
             ReconcilerPair pair = pair(sets, 0, random);
             pair.exchange();
-            bothHave(pair, sets);
-            long[] both = Arrays.copyOf(sets.ours(), common);
+            assertBothHaveUnion(pair, sets);
+            long[] both = Arrays.copyOf(sets.local(), common);
             assertThat(pair.lackedByResponder)
                     .doesNotContainAnyElementsOf(Arrays.stream(both).boxed().toList());
         }
@@ -101,13 +102,13 @@ class ReconcilerTest {
 
     @ParameterizedTest(name = "{0} and {1}")
     @CsvSource({"0, 30000", "30000, 0", "3, 30000", "0, 1", "1, 0", "300, 20000"})
-    void anAlmostEmptyNodeListsItsIdsAndGetsTheRest(int ours, int theirs) {
-        SplittableRandom random = new SplittableRandom(ours + theirs);
-        IdSets sets = IdSets.differing(0, ours, theirs, random);
+    void anAlmostEmptyNodeListsItsIdsAndGetsTheRest(int localOnly, int remoteOnly) {
+        SplittableRandom random = new SplittableRandom(localOnly + remoteOnly);
+        IdSets sets = IdSets.differing(0, localOnly, remoteOnly, random);
         ReconcilerPair pair = pair(sets, 0, random);
         assertThat(pair.exchange().method()).isIn(Method.LISTING, Method.FEW);
-        bothHave(pair, sets);
-        assertThat(pair.bytes).isLessThan(260 + 17L * Math.min(ours, theirs));
+        assertBothHaveUnion(pair, sets);
+        assertThat(pair.bytes).isLessThan(260 + 17L * Math.min(localOnly, remoteOnly));
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -117,7 +118,7 @@ class ReconcilerTest {
         IdSets sets = IdSets.differing(2000, random.nextInt(200), random.nextInt(200), random);
         ReconcilerPair pair = pair(sets, 0.2, random);
         for (int exchange = 0; exchange < 200; exchange++) if (pair.exchange().method() == Method.SAME) break;
-        bothHave(pair, sets);
+        assertBothHaveUnion(pair, sets);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -143,11 +144,11 @@ class ReconcilerTest {
         ReconcilerPair pair = pair(sets, 0, random);
         pair.start();
         for (int step = 0; !pair.link.isEmpty(); step++) {
-            ReconcilerPair.Carried next = pair.link.poll();
+            ReconcilerPair.Packet next = pair.link.poll();
             if (step % 2 == 0) {
                 add(pair.sets.get(step / 2 % 2), random.nextLong() >>> 16);
-                pair.sets.get(0).remove(sets.ours()[step]);
-                pair.sets.get(1).remove(sets.ours()[step]);
+                pair.sets.get(0).remove(sets.local()[step]);
+                pair.sets.get(1).remove(sets.local()[step]);
             }
             pair.deliver(next);
         }
@@ -158,8 +159,8 @@ class ReconcilerTest {
     @Test
     void aSilentPeerGetsThreeRequests() {
         ReconcilerPair pair = pair(IdSets.differing(10, 1, 1, new SplittableRandom(1)), 1.0, new SplittableRandom(2));
-        Effect.Ended outcome = pair.exchange();
-        assertThat(outcome.method()).isEqualTo(Method.NONE);
+        Effect.Ended result = pair.exchange();
+        assertThat(result.method()).isEqualTo(Method.NONE);
         assertThat(pair.nowNanos).isEqualTo(3 * ReconcilerPair.TIMEOUT_NANOS);
     }
 
@@ -186,7 +187,7 @@ class ReconcilerTest {
         assertThat(busy).isEqualTo(98);
     }
 
-    /** Damaged and invented bytes decode or are refused. Sets change only by entries that were sent. */
+    /** Corrupt bytes either decode or are rejected, and never change the set. */
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
     void hostileBytesChangeNothing(long seed) {
@@ -197,14 +198,14 @@ class ReconcilerTest {
             ReconcilerPair honest = pair(IdSets.differing(300, d, d / 2, random), 0, random);
             honest.start();
             while (!honest.link.isEmpty()) {
-                ReconcilerPair.Carried next = honest.link.poll();
+                ReconcilerPair.Packet next = honest.link.poll();
                 messages.add(next.bytes());
                 honest.deliver(next);
             }
         }
-        IdMap<Long> set = IdSets.of(sets.ours());
+        IdMap<Long> set = IdSets.of(sets.local());
         Reconciler node = new Reconciler(set, ReconcilerPair.TIMEOUT_NANOS, random);
-        int understood = 0;
+        int decoded = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] bytes = messages.get(random.nextInt(messages.size())).clone();
             if (bytes.length > 3000 && random.nextInt(20) > 0) continue;
@@ -215,15 +216,15 @@ class ReconcilerTest {
             ReconcileMessage message;
             try {
                 message = ReconcilerPair.decode(bytes);
-            } catch (MalformedPacketException refused) {
+            } catch (MalformedPacketException e) {
                 continue;
             }
-            understood++;
+            decoded++;
             if (message.sizeBytes() != bytes.length) throw new AssertionError(message + " is not canonical");
             node.onMessage(Address.loopback(1), message, 0);
         }
-        assertThat(understood).isGreaterThan(1000);
+        assertThat(decoded).isGreaterThan(1000);
         assertThat(set.toArray())
-                .containsExactly(LongStream.of(sets.ours()).sorted().toArray());
+                .containsExactly(LongStream.of(sets.local()).sorted().toArray());
     }
 }

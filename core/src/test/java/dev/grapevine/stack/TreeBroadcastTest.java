@@ -12,8 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A message to all members. */
-class RelaysTest {
+class TreeBroadcastTest {
     private static final long BYTES_PER_SECOND = 1 << 20;
 
     private record Number(int value) implements Encodable {
@@ -41,14 +40,14 @@ class RelaysTest {
                 receivers.add(to);
             }
         });
-        net.ask(nodes / 2, new TreeBroadcast.Broadcast(33, new Number(5)));
+        net.submit(nodes / 2, new TreeBroadcast.Broadcast(33, new Number(5)));
         net.run(6_000_000); // six hops
         assertThat(receivers).hasSize(nodes - 1).doesNotHaveDuplicates().doesNotContain(nodes / 2);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MIN_VALUE})
-    void aFalsePartOfTheRingCausesAtMostOneMessageToEachMember(long length) {
+    void aForgedArcCausesAtMostOneMessageToEachMember(long length) {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
                 body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
@@ -56,7 +55,7 @@ class RelaysTest {
         net.add(50);
         net.run(1_000_000_000L);
         TreeBroadcast.Message forged = new TreeBroadcast.Message(Address.loopback(1), length, 33, new Number(5));
-        net.give(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
+        net.inject(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isLessThan(50);
     }
@@ -71,16 +70,18 @@ class RelaysTest {
         net.run(1_000_000_000L);
         TreeBroadcast.Message forged = new TreeBroadcast.Message(net.address(4), -1, 33, new Number(5));
         for (int i = 0; i < 10_000; i++)
-            net.give(3, new dev.grapevine.protocol.Protocol.Input.Received<>(Address.loopback(1), forged));
+            net.inject(3, new dev.grapevine.protocol.Protocol.Input.Received<>(Address.loopback(1), forged));
         net.run(100_000_000L);
-        assertThat(net.messages()).as("for a stranger").isZero();
+        assertThat(net.messages()).as("nothing is forwarded for a non-member").isZero();
         for (int i = 0; i < 10_000; i++)
-            net.give(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
+            net.inject(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
         net.run(100_000_000L);
         assertThat(net.bytes()).isBetween(2_000L, 50 * 2_500L);
     }
 
-    /** A node announces another address. Until the others know it, they and the node disagree on its position. */
+    /**
+     * A node advertises a new address. Until the others know it, they and the node disagree about its ring position.
+     */
     @Test
     void aMessageEndsWhileMembersDisagreeOnAddresses() {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
@@ -89,7 +90,7 @@ class RelaysTest {
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
-        net.notice(1_000_000_000_000L);
+        net.detectionDelay(1_000_000_000_000L);
         for (int node = 0; node < 5; node++) net.move(node, 1_000);
         net.observe(new ProtocolNet.Observer<>() {
             @Override
@@ -97,7 +98,7 @@ class RelaysTest {
                 assertThat(net.messages()).isLessThan(70 * 50);
             }
         });
-        for (int node = 0; node < 50; node++) net.ask(node, new TreeBroadcast.Broadcast(33, new Number(5)));
+        for (int node = 0; node < 50; node++) net.submit(node, new TreeBroadcast.Broadcast(33, new Number(5)));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }

@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -10,15 +11,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** In last-writer-wins maps, the newest operation wins, even if it is a removal. */
-class LastWriterTest {
-    private static final long PERIOD = 200_000_000L;
+/** In an LWW map the newest operation wins, even if it is a delete. */
+class LwwMapTest {
+    private static final long INTERVAL = 200_000_000L;
     private static final long SECOND = StateCluster.SECOND;
     private static final long MINUTE = 60 * SECOND;
 
     static LongStream seeds() {
-        Long one = Long.getLong("grapevine.seed");
-        return one == null ? LongStream.range(0, Long.getLong("grapevine.seeds", 50)) : LongStream.of(one);
+        return TestRuns.seeds(10, 50);
     }
 
     private static StateKey key(int key) {
@@ -31,7 +31,7 @@ class LastWriterTest {
         else cluster.put(node, key, new byte[] {(byte) value});
     }
 
-    private static int shown(StateReplica node, StateKey key) {
+    private static int visibleValue(StateReplica node, StateKey key) {
         Entry entry = node.store().get(key);
         return entry == null || !entry.hasValue() ? 0 : entry.latest().value().bytes()[0];
     }
@@ -39,7 +39,7 @@ class LastWriterTest {
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
     void theNewestWriteOrRemovalWins(long seed) {
-        StateCluster cluster = new StateCluster(5, StateCluster.settings(PERIOD), seed);
+        StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), seed);
         RandomGenerator random = cluster.random();
         cluster.loss = 0.3;
         cluster.duplicates = 0.2;
@@ -51,22 +51,22 @@ class LastWriterTest {
             int value = random.nextInt(3) == 0 ? 0 : step;
             write(cluster, random.nextInt(5), key, value);
             newest.put(key, value);
-            cluster.runFor(2_000_000 + random.nextLong(4 * PERIOD));
+            cluster.runFor(2_000_000 + random.nextLong(4 * INTERVAL));
         }
         cluster.heal();
         cluster.loss = 0; // so only heartbeats find losses here
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         for (StateReplica node : cluster.nodes) {
             newest.forEach(
-                    (key, value) -> assertThat(shown(node, key)).as("%s", key).isEqualTo(value));
+                    (key, value) -> assertThat(visibleValue(node, key)).as("%s", key).isEqualTo(value));
             assertThat(node.store().size()).isEqualTo((int)
                     newest.values().stream().filter(value -> value > 0).count());
         }
     }
 
     @Test
-    void aRemovalWinsOverAnOlderWriteOfANodeThatWasAwayAndIsForgottenLater() {
-        StateCluster cluster = new StateCluster(5, StateCluster.settings(PERIOD), 1);
+    void aDeleteWinsOverAnOlderWriteFromAPartitionedNodeAndIsCollectedLater() {
+        StateCluster cluster = new StateCluster(5, StateCluster.settings(INTERVAL), 1);
         write(cluster, 0, key(1), 1);
         assertThat(cluster.runUntilConverged(10 * SECOND)).isGreaterThanOrEqualTo(0);
         cluster.partition(0, 0, 0, 0, 1);
@@ -75,7 +75,7 @@ class LastWriterTest {
         cluster.runFor(SECOND);
         write(cluster, 0, key(1), 0);
         cluster.runFor(60 * MINUTE);
-        assertThat(shown(cluster.nodes[4], key(1))).isEqualTo(2);
+        assertThat(visibleValue(cluster.nodes[4], key(1))).isEqualTo(2);
         cluster.heal();
         cluster.runFor(MINUTE);
         for (StateReplica node : cluster.nodes) {

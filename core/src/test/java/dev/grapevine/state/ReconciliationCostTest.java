@@ -11,11 +11,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Measures how many bytes two replicas exchange to become equal if versions do not show what is missing. Set {@code
- * -Dgrapevine.entries=1000000} for large stores. The figures are printed.
+ * Measures the bytes of a full reconciliation between two replicas, and prints them. Set {@code
+ * -Dgrapevine.entries=1000000} for large stores.
  */
-class RepairCostTest {
-    private static final long PERIOD = 200_000_000L;
+class ReconciliationCostTest {
+    private static final long INTERVAL = 200_000_000L;
     private static final long SECOND = StateCluster.SECOND;
     private static final int ENTRIES = Integer.getInteger("grapevine.entries", 10_000);
 
@@ -27,24 +27,27 @@ class RepairCostTest {
         return new Saved(key, entry, entry);
     }
 
-    /** Entries written by three nodes that have left; with {@code forgotten}, removals were forgotten too. */
-    static Snapshot written(int entries, boolean forgotten) {
+    /**
+     * Returns entries written by three nodes that have left; with {@code tombstonesCollected}, some were deleted and
+     * collected.
+     */
+    static Snapshot written(int entries, boolean tombstonesCollected) {
         Origin[] writers = {new Origin("w1", 1, true), new Origin("w2", 1, true), new Origin("w3", 1, true)};
         List<Saved> items = new ArrayList<>(entries);
         for (int i = 0; i < entries; i++) {
-            Origin by = writers[i % 3];
+            Origin writer = writers[i % 3];
             long version = 2L + i / 3; // the first of each was removed
             byte[] value = ByteBuffer.allocate(8).putInt(i).array();
             items.add(saved(
                     key(i),
-                    new Entry(VersionVector.of(by, version), List.of(new Sibling(by, version, 0, Value.of(value))))));
+                    new Entry(VersionVector.of(writer, version), List.of(new Sibling(writer, version, 0, Value.of(value))))));
         }
         long last = 2L + (entries - 1) / 3;
         VersionVector seen = VersionVector.EMPTY;
         VersionVector collected = VersionVector.EMPTY;
-        for (Origin each : writers) {
-            seen = seen.with(each, last);
-            if (forgotten) collected = collected.with(each, 1);
+        for (Origin origin : writers) {
+            seen = seen.with(origin, last);
+            if (tombstonesCollected) collected = collected.with(origin, 1);
         }
         return new Snapshot(items, seen, collected);
     }
@@ -56,46 +59,46 @@ class RepairCostTest {
     }
 
     static StateCluster pair(Snapshot first, Snapshot second) {
-        StateCluster cluster = new StateCluster(StateCluster.settings(PERIOD), 1, List.of(store(first), store(second)));
+        StateCluster cluster = new StateCluster(StateCluster.settings(INTERVAL), 1, List.of(store(first), store(second)));
         cluster.checking = false;
         return cluster;
     }
 
     private static long entryBytes(StateStore store) {
         long bytes = 0;
-        for (var each : store.entries().entrySet())
-            bytes += StorageCodec.key(each.getKey()).length
-                    + StorageCodec.value(new Saved(each.getKey(), each.getValue(), Entry.ABSENT)).length
+        for (var entry : store.entries().entrySet())
+            bytes += StorageCodec.key(entry.getKey()).length
+                    + StorageCodec.value(new Saved(entry.getKey(), entry.getValue(), Entry.ABSENT)).length
                     - 8; // its table
         return bytes;
     }
 
-    @ParameterizedTest(name = "removals were forgotten: {0}")
+    @ParameterizedTest(name = "tombstones collected: {0}")
     @CsvSource({"false", "true"})
-    void anEmptyJoinerReceivesEveryEntryOnce(boolean forgotten) {
-        long began = System.nanoTime();
+    void anEmptyJoinerReceivesEveryEntryOnce(boolean tombstonesCollected) {
+        long startNanos = System.nanoTime();
         StateCluster cluster =
-                pair(written(ENTRIES, forgotten), new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
-        long madeMillis = (System.nanoTime() - began) / 1_000_000;
-        long took = cluster.runUntilConverged(1200 * SECOND);
-        assertThat(took).isGreaterThanOrEqualTo(0);
+                pair(written(ENTRIES, tombstonesCollected), new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
+        long setupMillis = (System.nanoTime() - startNanos) / 1_000_000;
+        long elapsed = cluster.runUntilConverged(1200 * SECOND);
+        assertThat(elapsed).isGreaterThanOrEqualTo(0);
         long bytes = cluster.bytes;
-        double each = (double) bytes / ENTRIES;
+        double bytesPerItem = (double) bytes / ENTRIES;
         System.out.printf(
                 "joiner to %d entries%s: %.1f s, %d bytes in all, %.1f an entry (an entry alone %.1f); %d ms to make,"
                         + " %d ms in all%n",
                 ENTRIES,
-                forgotten ? ", removals forgotten" : "",
-                took / 1e9,
+                tombstonesCollected ? ", tombstones collected" : "",
+                elapsed / 1e9,
                 bytes,
-                each,
+                bytesPerItem,
                 (double) entryBytes(cluster.nodes[0].store()) / ENTRIES,
-                madeMillis,
-                (System.nanoTime() - began) / 1_000_000);
-        assertThat(each).isLessThan(48);
+                setupMillis,
+                (System.nanoTime() - startNanos) / 1_000_000);
+        assertThat(bytesPerItem).isLessThan(48);
     }
 
-    /** Bytes of the comparison without entries, beyond 32 for the exchange; the mean over seeds. */
+    /** Checks the reconciliation overhead, excluding entries and 32 bytes per exchange, averaged over seeds. */
     @ParameterizedTest(name = "{0} differ, changed: {2}")
     @CsvSource({
         "1, 40, false",
@@ -106,42 +109,42 @@ class RepairCostTest {
         "8, 20, true",
         "64, 10, true"
     })
-    void aPeerThatMissedRemovalsPaysForWhatDiffers(int differences, int runs, boolean changed) {
+    void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int runs, boolean changed) {
         Snapshot all = written(ENTRIES, false);
         long compared = 0;
         long total = 0;
         for (int run = 0; run < runs; run++) {
             SplittableRandom random = new SplittableRandom(run * 1000L + differences);
-            // While the other replica was away, this one removed and forgot some entries, and wrote new ones or changed
-            // existing ones. A changed entry makes two differences, the old and the new one.
+            // While the other replica was unreachable, this one deleted and collected some entries, and wrote or
+            // changed others. A changed entry counts as two differences, the old id and the new one.
             List<Saved> items = new ArrayList<>(all.items());
-            Origin by = new Origin("n100", 1, true);
+            Origin writer = new Origin("n100", 1, true);
             VersionVector seen = all.completed();
             VersionVector collected = VersionVector.EMPTY;
             for (int i = 0; i < differences; i++) {
                 int at = random.nextInt(items.size());
-                Sibling sibling = new Sibling(by, i + 1, 0, Value.of(new byte[8]));
+                Sibling sibling = new Sibling(writer, i + 1, 0, Value.of(new byte[8]));
                 Saved old = items.get(at);
                 if (i % 2 == 0) items.remove(at);
                 else if (changed)
                     items.set(
                             at, saved(old.key(), old.known().afterWrite(old.known().context(), sibling)));
-                else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(by, i + 1), List.of(sibling))));
-                seen = seen.with(by, i + 1);
-                if (i % 2 == 0) collected = collected.with(by, i + 1);
+                else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(writer, i + 1), List.of(sibling))));
+                seen = seen.with(writer, i + 1);
+                if (i % 2 == 0) collected = collected.with(writer, i + 1);
             }
             StateCluster cluster = pair(new Snapshot(items, seen, collected), all);
             assertThat(cluster.runUntilConverged(200 * SECOND)).isGreaterThanOrEqualTo(0);
-            cluster.runFor(10 * PERIOD);
-            assertThat(cluster.nodes[1].store().visibleVersion(by)).isEqualTo(differences);
+            cluster.runFor(10 * INTERVAL);
+            assertThat(cluster.nodes[1].store().visibleVersion(writer)).isEqualTo(differences);
             compared += cluster.comparedBytes;
             total += cluster.bytes;
         }
         int ids = changed ? differences + differences / 2 : differences;
-        double each = ((double) compared / runs - 32) / ids;
+        double bytesPerItem = ((double) compared / runs - 32) / ids;
         System.out.printf(
                 "%d keys (%d ids) of %d differ: %.1f bytes of comparison, %.1f an id beyond 32; %.0f bytes in all%n",
-                differences, ids, ENTRIES, (double) compared / runs, each, (double) total / runs);
-        assertThat(each).isLessThanOrEqualTo(ids < 64 ? 35 : 28);
+                differences, ids, ENTRIES, (double) compared / runs, bytesPerItem, (double) total / runs);
+        assertThat(bytesPerItem).isLessThanOrEqualTo(ids < 64 ? 35 : 28);
     }
 }

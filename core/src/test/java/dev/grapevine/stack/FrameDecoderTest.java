@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class FramesTest {
+class FrameDecoderTest {
     private static ByteBuffer stream(int... lengths) {
         ByteBuffer stream = ByteBuffer.allocate(10_000);
         for (int length : lengths) {
@@ -23,13 +23,13 @@ class FramesTest {
 
     @ParameterizedTest(name = "in pieces of {0}")
     @ValueSource(ints = {1, 2, 3, 7, 64, 10_000})
-    void packetsAreReadWholeFromAnyPiecesOfAStream(int pieceBytes) {
+    void packetsAreReassembledFromChunksOfAnySize(int chunkBytes) {
         int[] lengths = {1, 300, 2, 1000, 5, 5, 700};
         ByteBuffer stream = stream(lengths);
         FrameDecoder frames = new FrameDecoder(1000);
         List<Integer> seen = new ArrayList<>();
         while (stream.hasRemaining()) {
-            int size = Math.min(pieceBytes, stream.remaining());
+            int size = Math.min(chunkBytes, stream.remaining());
             frames.add(stream.slice(stream.position(), size));
             stream.position(stream.position() + size);
             for (ByteBuffer packet; (packet = frames.next()) != null; ) {

@@ -10,16 +10,16 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The experiment of van Renesse et al. (LADIS 2008, §6): 128 participants with 64 keys each, gossip once a second, and
- * one update per second each. From 25 s to 75 s the rate is twice that, and after 120 s there are no updates. In the
- * paper, news reaches everybody after 5 to 6 rounds.
+ * one update per second each. From 25 s to 75 s the rate doubles, and after 120 s there are no updates. In the paper,
+ * an update reaches all nodes in 5 to 6 rounds.
  */
-class ScuttlebuttSettingTest {
+class ScuttlebuttExperimentTest {
     private static final int NODES = Integer.getInteger("grapevine.nodes", 32);
     private static final int KEYS = 64;
     private static final long SECOND = StateCluster.SECOND;
 
     /** The measurements at the end of a second. */
-    record Second(int at, double maxStaleness, double meanStaleness, double staleShare, long bytes) {}
+    record Second(int at, double maxStaleness, double meanStaleness, double staleFraction, long bytes) {}
 
     static List<Second> run(int nodes, long bytesPerSecond, long seed, int length) {
         StateSettings settings = StateCluster.settings(SECOND, bytesPerSecond);
@@ -30,7 +30,7 @@ class ScuttlebuttSettingTest {
         int nodes = cluster.nodes.length;
         cluster.checking = false;
         cluster.runFor(2 * SECOND);
-        long[][] made = new long[nodes][600]; // when each version was written
+        long[][] writtenAt = new long[nodes][600]; // when each version was written
         int[] versions = new int[nodes];
         int counted = 0;
         Map<Origin, Integer> owners = new HashMap<>();
@@ -43,15 +43,15 @@ class ScuttlebuttSettingTest {
                 for (int node = part; node < nodes; node += 10)
                     for (int i = 0; i < rate; i++)
                         cluster.put(
-                                node, cluster.fact(node, "k" + cluster.random().nextInt(KEYS)), new byte[8]);
+                                node, cluster.nodeStateKey(node, "k" + cluster.random().nextInt(KEYS)), new byte[8]);
                 cluster.runFor(SECOND / 10);
-                // Flow control makes writes wait, and waiting writes of one key become a single update.
+                // Flow control queues writes, and queued writes to one key are coalesced.
                 for (; counted < cluster.updates.size(); counted++) {
                     LocalWrite update = cluster.updates.get(counted);
                     int owner = owners.getOrDefault(update.origin(), 0);
                     if (update.version() <= versions[owner]) continue;
                     versions[owner] = (int) update.version();
-                    made[owner][versions[owner]] = cluster.nowNanos - SECOND / 10;
+                    writtenAt[owner][versions[owner]] = cluster.nowNanos - SECOND / 10;
                 }
             }
             double max = 0;
@@ -61,7 +61,7 @@ class ScuttlebuttSettingTest {
                 for (int owner = 0; owner < nodes; owner++) {
                     int seen = (int) node.store().visibleVersion(cluster.nodes[owner].nodeStateOrigin());
                     if (seen >= versions[owner]) continue;
-                    double age = (cluster.nowNanos - made[owner][seen + 1]) / (double) SECOND;
+                    double age = (cluster.nowNanos - writtenAt[owner][seen + 1]) / (double) SECOND;
                     max = Math.max(max, age);
                     sum += age;
                     stale++;
@@ -77,9 +77,9 @@ class ScuttlebuttSettingTest {
         List<Second> seconds = run(NODES, 1 << 20, 1, 150);
         double max = 0;
         double mean = 0;
-        for (Second each : seconds.subList(10, 120)) {
-            max = Math.max(max, each.maxStaleness());
-            mean += each.meanStaleness() / 110;
+        for (Second second : seconds.subList(10, 120)) {
+            max = Math.max(max, second.maxStaleness());
+            mean += second.meanStaleness() / 110;
         }
         assertThat(mean).isLessThan(6);
         assertThat(max).isLessThan(16);
@@ -91,8 +91,8 @@ class ScuttlebuttSettingTest {
     void writesArriveSlowlyIfTheBudgetIsTooSmall() {
         List<Second> seconds = run(NODES, 2048, 1, 150);
         double mean = 0;
-        for (Second each : seconds.subList(10, 120)) mean += each.meanStaleness() / 110;
+        for (Second second : seconds.subList(10, 120)) mean += second.meanStaleness() / 110;
         assertThat(mean).isBetween(1.0, 8.0);
-        assertThat(seconds.getLast().staleShare()).isZero();
+        assertThat(seconds.getLast().staleFraction()).isZero();
     }
 }

@@ -23,23 +23,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TransfersTest {
+class ContentTransferTest {
     private static final long MS = 1_000_000;
     private static final long BUDGET = 64 << 20;
 
     private record Arrival(long at, long order, int from, int to, TransferMessage message) {}
 
-    /** Replaces a message of a hostile node; null for no message. */
-    private interface Twist {
+    /** Tampers with a node's messages; returns null to drop one. */
+    private interface Tamperer {
         @Nullable
-        TransferMessage of(int from, TransferMessage message);
+        TransferMessage apply(int from, TransferMessage message);
     }
 
     private static final class Node implements ContentTransfer.Owner {
         final Map<ContentId, Content> contents = new LinkedHashMap<>();
-        final Map<Address, Long> distances = new LinkedHashMap<>();
+        final Map<Address, Long> rtts = new LinkedHashMap<>();
         final ContentTransfer transfers;
-        int stuck;
+        int stalls;
 
         Node(long budget) {
             transfers = new ContentTransfer(this, budget, 2_000 * MS);
@@ -52,24 +52,24 @@ class TransfersTest {
 
         @Override
         public long rttNanos(Address peer) {
-            return distances.getOrDefault(peer, Long.MAX_VALUE);
+            return rtts.getOrDefault(peer, Long.MAX_VALUE);
         }
     }
 
     /** Nodes on links that take a millisecond and carry the encoded bytes in order. */
     private static final class Net {
         final List<Node> nodes = new ArrayList<>();
-        final PriorityQueue<Arrival> agenda = new PriorityQueue<>(
+        final PriorityQueue<Arrival> queue = new PriorityQueue<>(
                 (a, b) -> a.at() != b.at() ? Long.compare(a.at(), b.at()) : Long.compare(a.order(), b.order()));
-        Twist twist = (from, message) -> message;
-        final int[] chunksGiven;
-        final List<Integer> asked = new ArrayList<>();
+        Tamperer tamperer = (from, message) -> message;
+        final int[] chunksSent;
+        final List<Integer> requestedFrom = new ArrayList<>();
         long now;
         long order;
 
         Net(int size) {
             for (int i = 0; i < size; i++) nodes.add(new Node(BUDGET));
-            chunksGiven = new int[size];
+            chunksSent = new int[size];
         }
 
         static Address address(int i) {
@@ -98,24 +98,24 @@ class TransfersTest {
                         assertThat(node.contents.put(content.id(), content))
                                 .as("arrives once")
                                 .isNull();
-                    case ContentTransfer.Effect.Stalled(ContentId id, int absent) -> node.stuck++;
+                    case ContentTransfer.Effect.Stalled(ContentId id, int absent) -> node.stalls++;
                 }
             }
         }
 
         private void send(int from, Address to, TransferMessage message) {
-            TransferMessage sent = twist.of(from, message);
+            TransferMessage sent = tamperer.apply(from, message);
             if (sent == null) return;
             int receiver = (int) to.low() - 0x0A000000;
-            if (sent instanceof Chunk) chunksGiven[from]++;
-            if (sent instanceof Request) asked.add(receiver);
-            agenda.add(new Arrival(now + MS, order++, from, receiver, copy(sent)));
+            if (sent instanceof Chunk) chunksSent[from]++;
+            if (sent instanceof Request) requestedFrom.add(receiver);
+            queue.add(new Arrival(now + MS, order++, from, receiver, copy(sent)));
         }
 
         void run(long nanos) {
             long end = now + nanos;
             while (true) {
-                long next = agenda.isEmpty() ? Long.MAX_VALUE : agenda.peek().at();
+                long next = queue.isEmpty() ? Long.MAX_VALUE : queue.peek().at();
                 int due = -1;
                 for (int i = 0; i < nodes.size(); i++)
                     if (nodes.get(i).transfers.nextDeadlineNanos() < next) {
@@ -127,9 +127,9 @@ class TransfersTest {
                 if (due >= 0) {
                     nodes.get(due).transfers.tick(now);
                 } else {
-                    Arrival one = agenda.remove();
-                    due = one.to();
-                    nodes.get(due).transfers.onMessage(address(one.from()), one.message(), now);
+                    Arrival arrival = queue.remove();
+                    due = arrival.to();
+                    nodes.get(due).transfers.onMessage(address(arrival.from()), arrival.message(), now);
                 }
                 perform(due);
             }
@@ -142,9 +142,9 @@ class TransfersTest {
             assertThat(content.bytes()).isEqualTo(bytes);
         }
 
-        int chunksGiven() {
+        int chunksSent() {
             int all = 0;
-            for (int given : chunksGiven) all += given;
+            for (int sent : chunksSent) all += sent;
             return all;
         }
     }
@@ -177,7 +177,7 @@ class TransfersTest {
         for (int i = 1; i < 5; i++) net.fetch(i, content, i - 1); // all but the first ask a node without any chunk
         net.run(1_000 * MS);
         for (int i = 1; i < 5; i++) net.assertHas(i, bytes);
-        assertThat(net.chunksGiven()).isEqualTo(4 * content.id().chunks());
+        assertThat(net.chunksSent()).isEqualTo(4 * content.id().chunks());
     }
 
     @Test
@@ -186,7 +186,7 @@ class TransfersTest {
         byte[] bytes = bytes(500_000, 2);
         Content content = put(net, 1, bytes);
         put(net, 2, bytes);
-        net.twist = (from, message) -> from == 1 ? null : message;
+        net.tamperer = (from, message) -> from == 1 ? null : message;
         net.fetch(0, content, 1, 2);
         net.run(1_900 * MS);
         assertThat(net.nodes.get(0).contents).isEmpty();
@@ -195,27 +195,27 @@ class TransfersTest {
     }
 
     @Test
-    void aHolderWithFalseBytesCostsOneChunk() {
+    void aHolderWithCorruptChunksCostsOneChunk() {
         Net net = new Net(3);
         byte[] bytes = bytes(2_000_000, 3);
         Content content = put(net, 1, bytes);
         put(net, 2, bytes);
-        net.twist = (from, message) -> from == 1 && message instanceof Chunk(ContentId id, int i, byte[] b)
+        net.tamperer = (from, message) -> from == 1 && message instanceof Chunk(ContentId id, int i, byte[] b)
                 ? new Chunk(id, i, new byte[b.length])
                 : message;
         net.fetch(0, content, 1, 2);
         net.run(1_000 * MS);
         net.assertHas(0, bytes);
-        assertThat(net.chunksGiven).containsExactly(0, 1, content.id().chunks());
+        assertThat(net.chunksSent).containsExactly(0, 1, content.id().chunks());
     }
 
     @Test
-    void aHolderWithFalseHashesIsReplacedToo() {
+    void aHolderWithCorruptHashesIsReplaced() {
         Net net = new Net(3);
         byte[] bytes = bytes(2_000_000, 3);
         Content content = put(net, 1, bytes);
         put(net, 2, bytes);
-        net.twist = (from, message) -> from == 1 && message instanceof Hashes(ContentId id, byte[] hashes)
+        net.tamperer = (from, message) -> from == 1 && message instanceof Hashes(ContentId id, byte[] hashes)
                 ? new Hashes(id, new byte[hashes.length])
                 : message;
         net.fetch(0, content, 1, 2);
@@ -229,11 +229,11 @@ class TransfersTest {
         byte[] bytes = bytes(40 * ContentId.CHUNK_BYTES, 9);
         Content content = put(net, 1, bytes);
         put(net, 2, bytes);
-        net.twist = (from, message) -> from == 1 && net.chunksGiven[1] >= 20 ? null : message;
+        net.tamperer = (from, message) -> from == 1 && net.chunksSent[1] >= 20 ? null : message;
         net.fetch(0, content, 1, 2);
         net.run(10_000 * MS);
         net.assertHas(0, bytes);
-        assertThat(net.chunksGiven).containsExactly(0, 20, 20);
+        assertThat(net.chunksSent).containsExactly(0, 20, 20);
     }
 
     @Test
@@ -243,14 +243,14 @@ class TransfersTest {
         Content content = put(net, 1, bytes);
         put(net, 2, bytes);
         put(net, 3, bytes);
-        net.nodes.get(0).distances.put(Net.address(1), 80 * MS);
-        net.nodes.get(0).distances.put(Net.address(2), MS);
+        net.nodes.get(0).rtts.put(Net.address(1), 80 * MS);
+        net.nodes.get(0).rtts.put(Net.address(2), MS);
         net.fetch(0, content, 1); // far away, but the only one
         net.run(5 * MS);
         net.fetch(0, content, 3, 2);
         net.run(1_000 * MS);
         net.assertHas(0, bytes);
-        assertThat(net.asked).startsWith(1, 1).endsWith(2, 2, 2).doesNotContain(3); // unknown distances
+        assertThat(net.requestedFrom).startsWith(1, 1).endsWith(2, 2, 2).doesNotContain(3); // unknown distances
     }
 
     @Test
@@ -260,7 +260,7 @@ class TransfersTest {
         Content content = put(net, 2, bytes);
         net.fetch(0, content, 1);
         net.run(10 * MS);
-        assertThat(net.nodes.get(0).stuck).isEqualTo(1);
+        assertThat(net.nodes.get(0).stalls).isEqualTo(1);
         net.fetch(0, content, 2);
         net.run(10 * MS);
         net.assertHas(0, bytes);
@@ -278,7 +278,7 @@ class TransfersTest {
             all.add(bytes(600_000, 10 + i));
             net.fetch(0, put(net, 1, all.get(i)), 1);
         }
-        assertThat(net.asked).hasSize(1); // the others wait
+        assertThat(net.requestedFrom).hasSize(1); // the others wait
         net.run(1_000 * MS);
         for (byte[] bytes : all) net.assertHas(0, bytes);
         for (int i = 0; i < 10_000; i++) small.transfers.fetch(new ContentId(9, i, 0, 0, 0), Net.address(1), net.now);
@@ -293,7 +293,7 @@ class TransfersTest {
         net.nodes.set(0, new Node(1 << 20));
         byte[] bytes = bytes(1 << 20, 6);
         net.fetch(0, Content.of(bytes(1 << 20, 7)), 1);
-        net.twist = (from, message) -> message instanceof Absent ? null : message;
+        net.tamperer = (from, message) -> message instanceof Absent ? null : message;
         net.fetch(0, put(net, 1, bytes), 1);
         net.run(3_000 * MS);
         net.assertHas(0, bytes);
@@ -303,14 +303,14 @@ class TransfersTest {
     void aHolderKeepsItsSendingBudgetAndServesEveryPeerInTurn() {
         Net net = new Net(1);
         Content content = put(net, 0, bytes(10 * ContentId.CHUNK_BYTES, 8));
-        ContentTransfer giver = net.nodes.get(0).transfers;
-        for (int peer = 1; peer <= 2; peer++) giver.onMessage(Net.address(peer), new Request(content.id(), 0, 10, false), 0);
-        assertThat(giver.serve(4 * ContentId.CHUNK_BYTES, 0)).isEqualTo(4 * ContentId.CHUNK_BYTES);
+        ContentTransfer holder = net.nodes.get(0).transfers;
+        for (int peer = 1; peer <= 2; peer++) holder.onMessage(Net.address(peer), new Request(content.id(), 0, 10, false), 0);
+        assertThat(holder.serve(4 * ContentId.CHUNK_BYTES, 0)).isEqualTo(4 * ContentId.CHUNK_BYTES);
         List<Address> receivers = new ArrayList<>();
-        for (ContentTransfer.Effect effect; (effect = giver.poll()) != null; )
+        for (ContentTransfer.Effect effect; (effect = holder.poll()) != null; )
             if (effect instanceof ContentTransfer.Effect.Send send) receivers.add(send.to());
         assertThat(receivers).containsExactly(Net.address(1), Net.address(2), Net.address(1), Net.address(2));
-        assertThat(giver.hasUploads()).isTrue();
+        assertThat(holder.hasUploads()).isTrue();
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -319,7 +319,7 @@ class TransfersTest {
         Net net = new Net(8);
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
-        net.twist = (from, message) -> random.nextInt(10) == 0 ? null : message;
+        net.tamperer = (from, message) -> random.nextInt(10) == 0 ? null : message;
         byte[] bytes = bytes(3_000_000, seed);
         Content content = put(net, 0, bytes);
         for (int i = 1; i < 8; i++) net.fetch(i, content, (i - 1) / 2, i == 1 ? 0 : i - 2);

@@ -8,33 +8,33 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 
 /**
- * Runs partial views in cycles, without a finer clock. Messages arrive at once in the order of sending. A message to a
- * dead node comes back as unreachable, like a broken connection.
+ * Runs HyParView nodes in synchronous cycles. Messages arrive instantly in the order sent. A message to a dead node is
+ * reported as unreachable, like a broken connection.
  */
-final class Overlay {
+final class HyParViewNet {
     private static final long CYCLE = 1_000_000;
 
-    private record Letter(int from, int to, HyParView.Message message) {}
+    private record Packet(int from, int to, HyParView.Message message) {}
 
     final List<HyParView> nodes = new ArrayList<>();
     final boolean[] down;
     long messages;
 
-    private final ArrayDeque<Letter> post = new ArrayDeque<>();
+    private final ArrayDeque<Packet> inFlight = new ArrayDeque<>();
     private final List<HyParView.Effect> effects = new ArrayList<>();
     private long nowNanos;
 
-    Overlay(int size, long seed) {
+    HyParViewNet(int size, long seed) {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
         HyParView.Settings settings = HyParView.Settings.of(CYCLE, 10 * CYCLE);
         down = new boolean[size];
         for (int i = 0; i < size; i++) {
-            RandomGenerator own = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
-            nodes.add(new HyParView(address(i), settings, own));
+            RandomGenerator nodeRandom = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
+            nodes.add(new HyParView(address(i), settings, nodeRandom));
         }
         // As in the paper, the nodes join one after another through one contact.
         for (int i = 1; i < size; i++) {
-            give(i, new HyParView.Input.JoinBy(address(0)));
+            handle(i, new HyParView.Input.JoinBy(address(0)));
             deliver();
         }
     }
@@ -43,7 +43,7 @@ final class Overlay {
         return Address.ipv4(node, 1);
     }
 
-    private static int number(Address node) {
+    private static int index(Address node) {
         return (int) node.low();
     }
 
@@ -51,18 +51,18 @@ final class Overlay {
         nowNanos += CYCLE;
         for (int i = 0; i < nodes.size(); i++)
             if (!down[i]) {
-                give(i, new HyParView.Input.Tick());
+                handle(i, new HyParView.Input.Tick());
                 deliver();
             }
     }
 
-    /** All survivors notice their broken connections at once. */
+    /** Crashes a range of nodes. All survivors notice their broken connections immediately. */
     void crash(int from, int to) {
         for (int i = from; i < to; i++) down[i] = true;
         for (int i = 0; i < nodes.size(); i++) {
             if (down[i]) continue;
             for (Address peer : nodes.get(i).active())
-                if (down[number(peer)]) give(i, new HyParView.Input.Unreachable(peer));
+                if (down[index(peer)]) handle(i, new HyParView.Input.Unreachable(peer));
             deliver();
         }
     }
@@ -80,7 +80,7 @@ final class Overlay {
                 int node = open.poll();
                 size++;
                 for (Address peer : nodes.get(node).active()) {
-                    int other = number(peer);
+                    int other = index(peer);
                     if (down[other] || component[other] != 0) continue;
                     component[other] = start + 1;
                     open.add(other);
@@ -96,24 +96,24 @@ final class Overlay {
         for (int i = 0; i < nodes.size(); i++) {
             if (down[i]) continue;
             for (Address peer : nodes.get(i).active())
-                if (!nodes.get(number(peer)).active().contains(address(i))) oneSided++;
+                if (!nodes.get(index(peer)).active().contains(address(i))) oneSided++;
         }
         return oneSided;
     }
 
-    private void give(int node, HyParView.Input input) {
+    private void handle(int node, HyParView.Input input) {
         nodes.get(node).handle(input, nowNanos, effects);
         for (HyParView.Effect effect : effects)
             if (effect instanceof HyParView.Effect.Send(Address to, HyParView.Message message))
-                post.add(new Letter(node, number(to), message));
+                inFlight.add(new Packet(node, index(to), message));
         effects.clear();
     }
 
     private void deliver() {
-        for (Letter letter; (letter = post.poll()) != null; ) {
+        for (Packet packet; (packet = inFlight.poll()) != null; ) {
             messages++;
-            if (down[letter.to()]) give(letter.from(), new HyParView.Input.Unreachable(address(letter.to())));
-            else give(letter.to(), new HyParView.Input.Received(address(letter.from()), letter.message()));
+            if (down[packet.to()]) handle(packet.from(), new HyParView.Input.Unreachable(address(packet.to())));
+            else handle(packet.to(), new HyParView.Input.Received(address(packet.from()), packet.message()));
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Event;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.ProtocolNet;
@@ -18,18 +19,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class QueriesTest {
+class QueryProtocolTest {
     private static final long MS = 1_000_000;
 
     /**
-     * Members that answer every question with their name unless set otherwise. Even members have the role web, odd ones
-     * data.
+     * Members that respond to every query with their name, unless disabled. Even members have the role web, odd ones
+     * db.
      */
     private static final class Cluster {
         final ProtocolNet<QueryMessage, QueryCommand, QueryProtocol> net =
                 new ProtocolNet<>(QueryMessage::decode, (self, random) -> new QueryProtocol(200 * MS, random), 3);
-        boolean answering = true;
-        long lastQuestion;
+        boolean responding = true;
+        long lastQueryId;
 
         Cluster(int size) {
             net.delay(MS, MS);
@@ -42,47 +43,47 @@ class QueriesTest {
 
                 @Override
                 public void published(int node, Event event) {
-                    if (!(event instanceof QueryReceived question)) return;
-                    lastQuestion = question.id();
-                    if (answering) answer(node, question.id(), ("n" + node).getBytes(StandardCharsets.UTF_8));
+                    if (!(event instanceof QueryReceived query)) return;
+                    lastQueryId = query.id();
+                    if (responding) respond(node, query.id(), ("n" + node).getBytes(StandardCharsets.UTF_8));
                 }
             });
             for (int i = 0; i < size; i++) net.tag(net.add(), Tags.of(Map.of("role", i % 2 == 0 ? "web" : "db")));
             net.run(MS);
         }
 
-        Reply answer(int node, long question, byte[] payload) {
-            return net.ask(node, new QueryCommand.Respond("n0", question, payload));
+        Reply respond(int node, long query, byte[] payload) {
+            return net.submit(node, new QueryCommand.Respond("n0", query, payload));
         }
 
-        Reply ask(Map<String, String> tags) {
-            return net.ask(0, new QueryCommand.Start("load", new byte[3], tags, 0));
+        Reply start(Map<String, String> tags) {
+            return net.submit(0, new QueryCommand.Start("load", new byte[3], tags, 0));
         }
 
         QueryProtocol.Result result(Map<String, String> tags, long nanos) {
-            Reply reply = ask(tags);
+            Reply reply = start(tags);
             net.run(nanos);
             return (QueryProtocol.Result) reply.result();
         }
     }
 
     @Test
-    void everyMemberAnswersAndTheLastAnswerEndsTheQuery() {
+    void theQueryCompletesWhenEveryMemberHasResponded() {
         Cluster cluster = new Cluster(300);
         QueryProtocol.Result result = cluster.result(Map.of(), 200 * MS);
         assertThat(result.recipients()).isEqualTo(300);
         assertThat(result.acknowledged()).hasSize(300);
         assertThat(result.responses()).hasSize(300);
-        assertThat(cluster.net.messages()).isEqualTo(299 * 3); // one question, acknowledgement and answer each
+        assertThat(cluster.net.messages()).isEqualTo(299 * 3); // one request, ack and response each
     }
 
     @Test
-    void aMemberWithChangedTagsDoesNotAnswer() {
+    void aMemberWithChangedTagsDoesNotRespond() {
         Cluster cluster = new Cluster(10);
         assertThat(cluster.result(Map.of("role", "web"), 200 * MS).responses())
                 .extracting(QueryProtocol.MemberResponse::member)
                 .containsExactlyInAnyOrder("n0", "n2", "n4", "n6", "n8");
-        cluster.net.notice(60_000 * MS);
+        cluster.net.detectionDelay(60_000 * MS);
         cluster.net.tag(2, Tags.of(Map.of("role", "db")));
         QueryProtocol.Result result = cluster.result(Map.of("role", "web"), 20_000 * MS);
         assertThat(result.recipients()).isEqualTo(5);
@@ -90,26 +91,26 @@ class QueriesTest {
     }
 
     @Test
-    void otherMembersForwardQuestionAndAnswerAroundABrokenPath() {
+    void relaysRouteRequestAndResponseAroundABrokenLink() {
         Cluster cluster = new Cluster(20);
-        cluster.net.passes((from, to) -> !(from == 0 && to == 7 || from == 7 && to == 0));
+        cluster.net.packetFilter((from, to) -> !(from == 0 && to == 7 || from == 7 && to == 0));
         assertThat(cluster.result(Map.of(), 20_000 * MS).responses()).hasSize(20);
     }
 
     @Test
-    void lostQuestionsAreSentAgain() {
+    void lostRequestsAreRetried() {
         Cluster cluster = new Cluster(100);
         cluster.net.loss(0.1);
         QueryProtocol.Result result = cluster.result(Map.of(), 20_000 * MS);
         assertThat(result.acknowledged()).hasSize(100);
         assertThat(result.responses())
-                .hasSizeGreaterThanOrEqualTo(90); // an answer may be lost after its acknowledgement
+                .hasSizeGreaterThanOrEqualTo(90); // a response may be lost after its ack
     }
 
     @Test
     void aQueryNeverCostsMoreThanTheStatedFactor() {
         Cluster cluster = new Cluster(30);
-        cluster.net.passes((from, to) -> to != 0); // without any reply, the asking node uses all its rounds
+        cluster.net.packetFilter((from, to) -> to != 0); // without any response, the sender uses all its rounds
         assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // only its own
         assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }
@@ -121,22 +122,22 @@ class QueriesTest {
     }
 
     @Test
-    void limitsAreNamedAndALateOrSecondAnswerIsRefused() {
+    void limitsAreEnforcedAndALateOrSecondResponseIsRejected() {
         Cluster cluster = new Cluster(2);
         assertThat(cluster.net
-                        .ask(0, new QueryCommand.Start("x", new byte[1025], Map.of(), 0))
-                        .refusal())
+                        .submit(0, new QueryCommand.Start("x", new byte[1025], Map.of(), 0))
+                        .rejection())
                 .contains("the limit is 1024 bytes");
-        cluster.answering = false;
-        cluster.ask(Map.of("role", "db"));
+        cluster.responding = false;
+        cluster.start(Map.of("role", "db"));
         cluster.net.run(10 * MS);
-        long id = cluster.lastQuestion;
-        assertThat(cluster.answer(1, id, new byte[] {1}).refusal()).isNull();
-        assertThat(cluster.answer(1, id, new byte[] {1}).refusal()).contains("was answered");
-        assertThat(cluster.answer(1, 77, new byte[] {1}).refusal()).contains("too late");
-        Reply last = cluster.ask(Map.of());
-        for (int i = 0; i < 70; i++) last = cluster.ask(Map.of());
-        assertThat(last.refusal()).contains("64 queries of this node are running");
+        long id = cluster.lastQueryId;
+        assertThat(cluster.respond(1, id, new byte[] {1}).rejection()).isNull();
+        assertThat(cluster.respond(1, id, new byte[] {1}).rejection()).contains("already responded");
+        assertThat(cluster.respond(1, 77, new byte[] {1}).rejection()).contains("too late");
+        Reply last = cluster.start(Map.of());
+        for (int i = 0; i < 70; i++) last = cluster.start(Map.of());
+        assertThat(last.rejection()).contains("too many running queries: the limit is 64");
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -144,13 +145,14 @@ class QueriesTest {
     void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
-        var question = new QueryMessage.Request(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);
+        var query = new QueryMessage.Request(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);
         List<QueryMessage> samples = List.of(
-                question,
-                new QueryMessage.Relay("t", question),
+                query,
+                new QueryMessage.Relay("t", query),
                 new QueryMessage.Response(1, "a", "b", true, new byte[9]));
-        int good = 0;
-        for (int i = 0; i < 50_000; i++) {
+        int runs = TestRuns.size(10_000, 50_000);
+int valid = 0;
+        for (int i = 0; i < runs; i++) {
             QueryMessage sample = samples.get(i % samples.size());
             ByteBuffer bytes = ByteBuffer.allocate(sample.sizeBytes());
             sample.encode(bytes);
@@ -160,11 +162,11 @@ class QueriesTest {
             try {
                 QueryMessage read = QueryMessage.decode(bytes);
                 read.encode(ByteBuffer.allocate(read.sizeBytes()));
-                good++;
+                valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();
             }
         }
-        assertThat(good).isGreaterThan(10_000);
+        assertThat(valid).isGreaterThan(runs / 5);
     }
 }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Bytes from a disk, and contexts that a program stored: damaged ones are refused without any effect. */
-class KeptCodecTest {
+/** Tests decoding of stored entries and of client-supplied causal contexts, including corrupt ones. */
+class StorageCodecTest {
     private static final Origin A = Origin.writer(1);
     private static final Origin B = Origin.writer(2);
 
@@ -26,18 +26,18 @@ class KeptCodecTest {
         Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
         Sibling large = new Sibling(B, 5, 1L << 40, Value.of(new byte[5000]));
         Value absent = Value.absent(Content.of(new byte[6000]).id());
-        Sibling removal = new Sibling(A, 6, 1L << 40, Value.DELETED);
+        Sibling delete = new Sibling(A, 6, 1L << 40, Value.DELETED);
         return List.of(
                 saved(StateKey.shared("mö", "short"), Entry.side(small)),
                 saved(
                         StateKey.shared("mx", "k"),
                         new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
-                saved(StateKey.shared("lx", ""), new Entry(VersionVector.of(A, 6), List.of(removal))),
+                saved(StateKey.shared("lx", ""), new Entry(VersionVector.of(A, 6), List.of(delete))),
                 saved(
                         StateKey.shared("sx", "gone"),
                         new Entry(VersionVector.of(A, 6).with(B, 1), List.of())),
                 new Saved(
-                        StateKey.shared("mx", "on its way"),
+                        StateKey.shared("mx", "in flight"),
                         new Entry(VersionVector.of(A, 8), List.of(new Sibling(A, 8, 0, absent))),
                         new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
                 new Saved(
@@ -51,20 +51,20 @@ class KeptCodecTest {
     }
 
     /** The same entry after it was stored and read again, with the bytes of its large values. */
-    static Saved read(Saved kept) {
+    static Saved read(Saved saved) {
         List<StorageRecord> items = new ArrayList<>();
-        for (Sibling each : kept.known().siblings())
+        for (Sibling each : saved.known().siblings())
             if (each.value().id() != null && each.value().isPresent())
                 items.add(new StorageRecord(
                         StorageCodec.key(each.value().id()), each.value().bytes()));
-        items.add(new StorageRecord(StorageCodec.key(kept.key()), StorageCodec.value(kept)));
+        items.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
         StateLoader disk = new StateLoader("a");
         disk.add(items, true);
         assertThat(disk.isIntact()).isTrue();
         return disk.snapshot().items().getFirst();
     }
 
-    private byte[] damaged(byte[] good) {
+    private byte[] corrupt(byte[] good) {
         byte[] bad = Arrays.copyOf(good, random.nextInt(3) == 0 ? random.nextInt(good.length + 9) : good.length);
         for (int flips = random.nextInt(5); flips > 0 && bad.length > 0; flips--)
             bad[random.nextInt(Math.min(bad.length, 60))] =
@@ -74,23 +74,23 @@ class KeptCodecTest {
 
     @ParameterizedTest
     @MethodSource("entries")
-    void anEntryIsReadAsStoredAndADamagedOneIsRefused(Saved kept) {
-        byte[] key = StorageCodec.key(kept.key());
-        byte[] value = StorageCodec.value(kept);
-        assertThat(read(kept)).isEqualTo(kept);
-        int refused = 0;
+    void anEntryRoundTripsAndACorruptOneIsRejected(Saved saved) {
+        byte[] key = StorageCodec.key(saved.key());
+        byte[] value = StorageCodec.value(saved);
+        assertThat(read(saved)).isEqualTo(saved);
+        int rejected = 0;
         for (int i = 0; i < 20_000; i++) {
-            byte[] badKey = random.nextInt(4) == 0 ? damaged(key) : key;
-            byte[] badValue = damaged(value);
+            byte[] badKey = random.nextInt(4) == 0 ? corrupt(key) : key;
+            byte[] badValue = corrupt(value);
             try {
-                Saved read = StorageCodec.entry(badKey, badValue, kept);
-                assertThat(StorageCodec.entry(StorageCodec.key(read.key()), StorageCodec.value(read), kept))
+                Saved read = StorageCodec.entry(badKey, badValue, saved);
+                assertThat(StorageCodec.entry(StorageCodec.key(read.key()), StorageCodec.value(read), saved))
                         .isEqualTo(read);
             } catch (MalformedPacketException e) {
-                refused++;
+                rejected++;
             }
         }
-        assertThat(refused).isGreaterThan(5_000);
+        assertThat(rejected).isGreaterThan(5_000);
     }
 
     @Test
@@ -99,16 +99,16 @@ class KeptCodecTest {
         byte[] good = context.bytes();
         assertThat(VersionVector.of(good)).isEqualTo(context);
         assertThat(VersionVector.of(VersionVector.EMPTY.bytes())).isEqualTo(VersionVector.EMPTY);
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < 50_000; i++) {
             try {
-                VersionVector read = VersionVector.of(damaged(good));
+                VersionVector read = VersionVector.of(corrupt(good));
                 assertThat(VersionVector.of(read.bytes())).isEqualTo(read);
             } catch (IllegalArgumentException e) {
-                assertThat(e).hasMessage("these bytes are no context of a read");
-                refused++;
+                assertThat(e).hasMessage("invalid causal context");
+                rejected++;
             }
         }
-        assertThat(refused).isGreaterThan(10_000);
+        assertThat(rejected).isGreaterThan(10_000);
     }
 }

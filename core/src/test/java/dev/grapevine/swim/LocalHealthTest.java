@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class HealthTest {
+class LocalHealthTest {
     private static LocalHealth health() {
         return new MembershipContext(MembershipSettings.of(Profile.LAN), Members.member(0), Members.random(1)).health;
     }
 
     @Test
-    void theScoreStaysWithinItsBoundsAndStretchesTimes() {
+    void theScoreStaysWithinItsBoundsAndScalesTimeouts() {
         LocalHealth health = health();
         health.decrement();
         assertThat(health.score()).isZero();
@@ -35,11 +35,11 @@ class HealthTest {
     // RFC 6298 §2 worked by hand: SRTT 100, RTTVAR 50; then 180 gives RTTVAR 50 + (80-50)/4 = 57, SRTT 110.
     @ParameterizedTest(name = "a member at {0} of bounds {1}..{2}: {3}")
     @CsvSource({"0, 1, 10000, 338", "200, 1, 10000, 428", "0, 400, 10000, 400", "0, 1, 300, 300"})
-    void theTimeoutIsSmoothedPlusFourDeviationsWithinItsBounds(long own, long min, long max, long timeout) {
-        RttEstimator roundTrip = new RttEstimator();
-        roundTrip.addSample(100);
-        roundTrip.addSample(180);
-        assertThat(roundTrip.timeoutNanos(own, min, max)).isEqualTo(timeout);
+    void theTimeoutIsSmoothedPlusFourDeviationsWithinItsBounds(long memberRtt, long min, long max, long timeout) {
+        RttEstimator rtt = new RttEstimator();
+        rtt.addSample(100);
+        rtt.addSample(180);
+        assertThat(rtt.timeoutNanos(memberRtt, min, max)).isEqualTo(timeout);
     }
 
     @Test

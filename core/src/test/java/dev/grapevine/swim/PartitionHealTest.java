@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A healed partition brings the other side back. Members 1 to 10 are on this side; members from 11 on had failed. */
-class ReturnsTest {
+class PartitionHealTest {
     private static final long MS = 1_000_000;
     private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
 
@@ -27,16 +27,16 @@ class ReturnsTest {
     private long now = MS;
 
     private List<Effect> receive(int from, Message message) {
-        return give(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(Route.datagram(address(from)), message));
     }
 
-    private List<Effect> give(Input input) {
+    private List<Effect> handle(Input input) {
         List<Effect> effects = new ArrayList<>();
         node.handle(input, now, effects);
         return effects;
     }
 
-    private void know(int failed) {
+    private void addMembers(int failed) {
         for (int id = 1; id <= 10; id++) receive(id, new Message.Update.Alive(member(id), 0));
         for (int id = 11; id < 11 + failed; id++)
             receive(1, new Message.MemberRecord(member(id, 1000, 0, Status.FAILED)));
@@ -45,7 +45,7 @@ class ReturnsTest {
         assertThat(node.queue().size()).isZero();
     }
 
-    private static Member back(int id) {
+    private static Member refuted(int id) {
         return member(id, 1000, 1, Status.ALIVE);
     }
 
@@ -61,49 +61,49 @@ class ReturnsTest {
         return found;
     }
 
-    /** A peer's table lists the failed members as alive. The node probes them, and they answer. */
-    private List<Effect> allAnswer(int failed) {
-        List<Effect> asked = new ArrayList<>();
-        for (int id = 11; id < 11 + failed; id++) asked.addAll(receive(1, new Message.MemberRecord(member(id))));
-        Map<Address, Message.Ping> pings = sent(asked, Message.Ping.class);
+    /** Lets a peer's table list the failed members as alive. The node probes them, and they ack. */
+    private List<Effect> allAck(int failed) {
+        List<Effect> effects = new ArrayList<>();
+        for (int id = 11; id < 11 + failed; id++) effects.addAll(receive(1, new Message.MemberRecord(member(id))));
+        Map<Address, Message.Ping> pings = sent(effects, Message.Ping.class);
         now += MS;
         for (int id = 11; id < 11 + failed; id++) {
             Message.Ping ping = pings.get(address(id));
             assertThat(ping.digest())
-                    .as("hundreds are asked: none is to compare its table")
+                    .as("bulk probes must not trigger table comparisons")
                     .isZero();
             receive(id, new Message.Ack(ping.sequence(), 77));
-            receive(id, new Message.Update.Alive(back(id), 0));
+            receive(id, new Message.Update.Alive(refuted(id), 0));
         }
         assertThat(node.liveMembers()).isEqualTo(11 + failed);
         now += LAN.gossipIntervalNanos() / 4;
-        return give(new Input.Tick());
+        return handle(new Input.Tick());
     }
 
     @Test
     void manyReturnsAtOnceAreAnnouncedTogetherToBothSides() {
-        know(12);
-        Map<Address, Message.Announce> returns = sent(allAnswer(12), Message.Announce.class);
+        addMembers(12);
+        Map<Address, Message.Announce> returns = sent(allAck(12), Message.Announce.class);
         assertThat(returns).as("two branches to each side").hasSize(4);
         assertThat(returns.keySet().stream().filter(to -> to.compareTo(address(11)) >= 0))
                 .hasSize(2);
         for (Message.Announce returned : returns.values())
             assertThat(returned.members()).hasSize(12);
-        assertThat(node.queue().size()).as("gossip need not tell it as well").isZero();
+        assertThat(node.queue().size()).as("announced members need no gossip").isZero();
     }
 
     @Test
     void gossipAnnouncesAFewReturns() {
-        know(7);
-        assertThat(sent(allAnswer(7), Message.Announce.class)).isEmpty();
+        addMembers(7);
+        assertThat(sent(allAck(7), Message.Announce.class)).isEmpty();
         assertThat(node.queue().size()).isEqualTo(7);
     }
 
     @Test
     void aReceiverForwardsNewReturnsToItsOwnSideOnly() {
-        know(12);
+        addMembers(12);
         List<Member> members =
-                IntStream.range(11, 23).mapToObj(ReturnsTest::back).toList();
+                IntStream.range(11, 23).mapToObj(PartitionHealTest::refuted).toList();
         Message.Announce returned = returned(members);
         assertThat(sent(receive(1, returned), Message.Announce.class).keySet())
                 .hasSize(2)
@@ -114,9 +114,9 @@ class ReturnsTest {
 
     @Test
     void aReturnedMemberForwardsTheListToOtherReturnedMembers() {
-        know(0);
+        addMembers(0);
         List<Member> members = IntStream.range(0, 9)
-                .mapToObj(id -> id == 0 ? member(0) : back(id))
+                .mapToObj(id -> id == 0 ? member(0) : refuted(id))
                 .toList();
         assertThat(sent(receive(1, returned(members)), Message.Announce.class).keySet())
                 .hasSize(2)
@@ -124,8 +124,8 @@ class ReturnsTest {
     }
 
     @Test
-    void theListDoesNotReviveAFailedMember() {
-        know(3);
+    void anAnnouncementDoesNotResurrectAFailedMember() {
+        addMembers(3);
         receive(1, returned(List.of(member(11, 1000, 5, Status.FAILED))));
         assertThat(node.liveMembers()).isEqualTo(11);
     }

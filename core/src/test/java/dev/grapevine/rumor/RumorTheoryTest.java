@@ -3,6 +3,7 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.GossipMode;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -17,13 +18,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  * periodic clocks with a random phase, they come from a Monte Carlo run of an independent program, so the bound is
  * wider by 0.02.
  */
-class RumorsTheoryTest {
-    private static final long PERIOD = RumorNet.PERIOD;
+class RumorTheoryTest {
+    private static final long PERIOD = RumorNet.INTERVAL;
     private static final int SEED = 20_260_101;
+private static int runs(int nightlyRuns) { return TestRuns.size(nightlyRuns / 2, nightlyRuns); }
 
     /** A net without delays in which no node stops offering a rumor. */
-    private static RumorNet net(int n, GossipMode direction, int fanout, boolean synchronous, long seed) {
-        RumorSettings settings = RumorNet.settings(direction, fanout, true);
+    private static RumorNet net(int n, GossipMode mode, int fanout, boolean synchronous, long seed) {
+        RumorSettings settings = RumorNet.settings(mode, fanout, true);
         RumorNet net = new RumorNet(
                 n,
                 random -> new RumorProtocol(
@@ -43,7 +45,7 @@ class RumorsTheoryTest {
         return (net.net.nowNanos() - start) / (double) PERIOD;
     }
 
-    @ParameterizedTest(name = "synchronous rounds: n={0} {1} K={2}: {3}±{4}, {5} runs")
+    @ParameterizedTest(name = "synchronous rounds: n={0} {1} K={2}: {3}±{4}, up to {5} runs")
     @CsvSource({
         "10, PUSH, 1, 6.0471, 1.2694, 400",
         "10, PULL, 1, 5.0634, 1.3213, 400",
@@ -64,15 +66,16 @@ class RumorsTheoryTest {
         "1000, PUSH_PULL, 1, 9.1511, 0.5012, 8",
         "1000, PUSH_PULL, 3, 5.0615, 0.2402, 8",
     })
-    void synchronousRounds(int n, GossipMode direction, int fanout, double mean, double sd, int runs) {
+    void synchronousRounds(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
+int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
-                .mapToDouble(run -> periods(net(n, direction, fanout, true, SEED + 7919L * run), n))
+                .mapToDouble(run -> periods(net(n, mode, fanout, true, SEED + 7919L * run), n))
                 .average()
                 .orElseThrow();
         assertThat(measured).isCloseTo(mean, within(4 * sd / Math.sqrt(runs)));
     }
 
-    @ParameterizedTest(name = "periodic clocks, random phase: n={0} {1} K={2}: {3}±{4}, {5} runs")
+    @ParameterizedTest(name = "periodic clocks, random phase: n={0} {1} K={2}: {3}±{4}, up to {5} runs")
     @CsvSource({
         "100, PUSH, 1, 9.75, 1.34, 100",
         "100, PUSH, 3, 3.37, 0.56, 100",
@@ -83,22 +86,24 @@ class RumorsTheoryTest {
         "1000, PULL, 1, 9.91, 1.28, 10",
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
-    void periodsWithRandomPhase(int n, GossipMode direction, int fanout, double mean, double sd, int runs) {
+    void periodsWithRandomPhase(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
+int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
-                .mapToDouble(run -> periods(net(n, direction, fanout, false, SEED + 7919L * run), n))
+                .mapToDouble(run -> periods(net(n, mode, fanout, false, SEED + 7919L * run), n))
                 .average()
                 .orElseThrow();
         assertThat(measured).isCloseTo(mean, within(4 * sd / Math.sqrt(runs) + 0.02));
     }
 
     /**
-     * In the literature's simulations of push-pull with K > 1, a node contacts its peers one after another within a
-     * tick, so it passes news from the first contact on to the second. On a network it asks all K at once. This test
-     * simulates the same epidemic without messages, in a dozen lines.
+     * In published simulations of push-pull with K > 1, a node contacts its peers sequentially within a tick, so it
+     * passes a rumor from the first contact on to the second. On a network it contacts all K at once. This test
+     * compares with a message-free model of that epidemic.
      */
     @ParameterizedTest(name = "periodic clocks, {1} contacts at once: n={0}")
     @CsvSource({"100, 3, 100", "1000, 3, 10"})
-    void pushPullWithSeveralContactsAtOnce(int n, int fanout, int runs) {
+    void pushPullWithSeveralContactsAtOnce(int n, int fanout, int nightlyRuns) {
+int runs = runs(nightlyRuns);
         double sum = 0;
         double squares = 0;
         double measured = 0;
@@ -147,8 +152,8 @@ class RumorsTheoryTest {
 
     @ParameterizedTest(name = "{0}, K={1}: one payload per delivery")
     @CsvSource({"PUSH, 1", "PUSH, 3", "PULL, 1", "PULL, 3", "PUSH_PULL, 1", "PUSH_PULL, 3"})
-    void aPayloadMovesOncePerDeliveryInSynchronousRounds(GossipMode direction, int fanout) {
-        RumorNet net = net(1000, direction, fanout, true, SEED);
+    void aPayloadMovesOncePerDeliveryInSynchronousRounds(GossipMode mode, int fanout) {
+        RumorNet net = net(1000, mode, fanout, true, SEED);
         periods(net, 1000);
         assertThat(net.payloads).isEqualTo(999);
     }

@@ -8,8 +8,8 @@ import dev.grapevine.stack.InitialSync.ProtocolRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When a newcomer has what the others had. */
-class CatchUpTest {
+/** Tests when a joining node counts as caught up. */
+class InitialSyncTest {
     private static final long SECOND = 1_000_000_000L;
     private static final int WRITER = 0;
 
@@ -19,19 +19,19 @@ class CatchUpTest {
             (self, random) -> new InitialSync(
                     () -> List.of(new ProtocolRange(
                             40, new SequenceRange(7, 1, self.name().endsWith("" + WRITER) ? 2 : 1))),
-                    had -> had.range().last() == 1),
+                    local -> local.range().last() == 1),
             3);
 
     @Test
-    void aNewcomerDoesNotWaitForWhatOnlyADeadMemberHad() {
+    void aJoinerDoesNotWaitForDataThatOnlyADeadMemberHad() {
         net.add(4);
         net.run(SECOND);
-        ProtocolNet.Reply reply = net.ask(3, new InitialSync.Await(60 * SECOND));
+        ProtocolNet.Reply reply = net.submit(3, new InitialSync.Await(60 * SECOND));
         net.run(SECOND / 2);
         assertThat(reply.isDone()).as("the writer may still send it").isFalse();
         net.crash(WRITER);
         net.run(3 * SECOND);
         assertThat(reply.isDone()).isTrue();
-        assertThat(reply.refusal()).isNull();
+        assertThat(reply.rejection()).isNull();
     }
 }

@@ -38,20 +38,20 @@ import org.junit.jupiter.api.Test;
  * Tests one input at a time on a node "a" with three neighbours B, C and D. Times are multiples of a round trip of 2
  * ms: ack 10, retry 50, lazy 100 ms.
  */
-class TopicsTest {
+class TopicProtocolTest {
     private static final long MS = 1_000_000;
     private static final long MINUTE = 60_000 * MS;
     private static final Address A = Address.loopback(1);
     private static final Address B = Address.loopback(2);
     private static final Address C = Address.loopback(3);
     private static final Address D = Address.loopback(4);
-    private static final byte[] TEXT = {1, 2, 3};
+    private static final byte[] BYTES = {1, 2, 3};
     private static final PublisherId OTHER = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
-    private static final PublisherId OWN = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
     private static final long KEY = OTHER.key();
 
-    /** A node that knows these members, at this time. */
-    private record Now(long nowNanos, int liveMembers) implements ProtocolContext {
+    /** A protocol context with a fixed time and member count. */
+    private record FixedContext(long nowNanos, int liveMembers) implements ProtocolContext {
         @Override
         public long epochMillis() {
             return nowNanos / MS;
@@ -59,7 +59,7 @@ class TopicsTest {
 
         @Override
         public Member self() {
-            return TopicsTest.member(A, Status.ALIVE);
+            return TopicProtocolTest.member(A, Status.ALIVE);
         }
 
         @Override
@@ -109,8 +109,8 @@ class TopicsTest {
     /** Handles an input, followed by a tick as in a real node. */
     private List<Effect<TopicMessage>> handle(Input<TopicMessage, TopicCommand> input, long nowNanos) {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        node.handle(input, new Now(nowNanos, 4), effects);
-        node.handle(new Input.Tick<>(), new Now(nowNanos, 4), effects);
+        node.handle(input, new FixedContext(nowNanos, 4), effects);
+        node.handle(new Input.Tick<>(), new FixedContext(nowNanos, 4), effects);
         return effects;
     }
 
@@ -130,46 +130,46 @@ class TopicsTest {
         return new Effect.Send<>(to, message);
     }
 
-    private static Effect<TopicMessage> delivered(PublisherId source, long sequence, Address from, long nowNanos) {
+    private static Effect<TopicMessage> delivered(PublisherId publisher, long sequence, Address from, long nowNanos) {
         return new Effect.Publish<>(
-                new TopicEvent.Delivered(source, sequence, TEXT, from, from.equals(A) ? 0 : 1, nowNanos));
+                new TopicEvent.Delivered(publisher, sequence, BYTES, from, from.equals(A) ? 0 : 1, nowNanos));
     }
 
-    private static Effect<TopicMessage> lost(PublisherId source, long first, long last) {
-        return new Effect.Publish<>(new TopicEvent.Lost(source, first, last));
+    private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last) {
+        return new Effect.Publish<>(new TopicEvent.Lost(publisher, first, last));
     }
 
     private static List<Long> sequences(List<? extends Effect<TopicMessage>> effects) {
         List<Long> delivered = new ArrayList<>();
         for (Effect<TopicMessage> effect : effects)
-            if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered one)) delivered.add(one.sequence());
+            if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered message)) delivered.add(message.sequence());
         return delivered;
     }
 
-    private static long answers(List<? extends Effect<TopicMessage>> effects) {
+    private static long completions(List<? extends Effect<TopicMessage>> effects) {
         return effects.stream()
                 .filter(effect -> effect instanceof Effect.Complete)
                 .count();
     }
 
-    private static Payload pushed(PublisherId source, long sequence) {
-        return new Payload(source.key(), source, sequence, 0, 0, false, TEXT, null);
+    private static Payload pushed(PublisherId publisher, long sequence) {
+        return new Payload(publisher.key(), publisher, sequence, 0, 0, false, BYTES, null);
     }
 
-    private static Payload given(PublisherId source, long sequence, int hops, int ageMillis) {
-        return new Payload(source.key(), source, sequence, hops, ageMillis, true, TEXT, null);
+    private static Payload requested(PublisherId publisher, long sequence, int hops, int ageMillis) {
+        return new Payload(publisher.key(), publisher, sequence, hops, ageMillis, true, BYTES, null);
     }
 
     private static TopicMessage payload(long sequence, int hops) {
-        return new Payload(OTHER.key(), OTHER, sequence, hops, 0, false, TEXT, null);
+        return new Payload(OTHER.key(), OTHER, sequence, hops, 0, false, BYTES, null);
     }
 
     private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
         return new Announce(urgency, List.of(new Available(KEY, sequence, hops)));
     }
 
-    private static TopicMessage ack(long source, long low) {
-        return new Ack(List.of(new Acked(source, low, List.of())));
+    private static TopicMessage ack(long publisher, long low) {
+        return new Ack(List.of(new Acked(publisher, low, List.of())));
     }
 
     private List<Effect<TopicMessage>> publish(Guarantee guarantee, byte[] bytes, long nowNanos) {
@@ -179,17 +179,17 @@ class TopicsTest {
 
     @Test
     void theFirstMessageIsAnnouncedAndNotPushedWithoutAPlan() {
-        TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(OWN.key(), 1, 0)));
-        assertThat(publish(Guarantee.RELIABLE, TEXT, 5))
+        TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(LOCAL.key(), 1, 0)));
+        assertThat(publish(Guarantee.RELIABLE, BYTES, 5))
                 .containsExactly(
-                        new Effect.Complete<>(7, new Published(OWN, 1)),
-                        delivered(OWN, 1, A, 5),
+                        new Effect.Complete<>(7, new Published(LOCAL, 1)),
+                        delivered(LOCAL, 1, A, 5),
                         send(B, offer),
                         send(C, offer),
                         send(D, offer));
-        assertThat(receive(B, new Want(OWN.key(), 1, 1, true), 6)).containsExactly(send(B, given(OWN, 1, 0, 0)));
+        assertThat(receive(B, new Want(LOCAL.key(), 1, 1, true), 6)).containsExactly(send(B, requested(LOCAL, 1, 0, 0)));
         assertThat(node.context.neighbors)
-                .filteredOn(node.context.logs.get(OWN.key())::pushesTo)
+                .filteredOn(node.context.logs.get(LOCAL.key())::pushesTo)
                 .containsExactly(B);
     }
 
@@ -197,14 +197,14 @@ class TopicsTest {
     void anAnnouncedMessageIsRequestedAtOnceByANodeWithoutAParent() {
         assertThat(receive(B, announce(Urgency.LAZY, 1, 0), 1)).containsExactly(send(B, new Want(KEY, 1, 64, true)));
         assertThat(receive(C, announce(Urgency.LAZY, 1, 0), 2)).isEmpty();
-        assertThat(receive(B, given(OTHER, 1, 0, 0), 3))
+        assertThat(receive(B, requested(OTHER, 1, 0, 0), 3))
                 .containsExactly(delivered(OTHER, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // C has it
         assertThat(parent()).isEqualTo(B);
         assertThat(receive(D, announce(Urgency.LAZY, 1, 3), 4)).isEmpty();
     }
 
     @Test
-    void aPushIsForwardedAndConfirmedInBatchesAndADuplicatePrunesItsLink() {
+    void aPushIsForwardedAndAckedInBatchesAndADuplicatePrunesItsLink() {
         receive(B, payload(1, 0), 1);
         receive(C, new Want(KEY, 1, 1, true), 2);
         receive(D, new Prune(KEY), 2);
@@ -215,36 +215,36 @@ class TopicsTest {
     }
 
     @Test
-    void messagesOfAMomentShareAPacketAndNameTheirSourceOnce() {
+    void batchedMessagesShareAPacketAndCarryThePublisherIdOnce() {
         receive(B, payload(1, 0), 0);
         receive(C, new Want(KEY, 1, 1, true), 0);
         receive(D, new Prune(KEY), 0);
         receive(C, ack(KEY, 1), 0);
-        Payload second = new Payload(KEY, null, 2, 1, 0, false, TEXT, null);
+        Payload second = new Payload(KEY, null, 2, 1, 0, false, BYTES, null);
         assertThat(receive(B, payload(2, 0), 5 * MS)).contains(send(C, second));
         assertThat(receive(B, payload(3, 0), 5 * MS + 1)).noneMatch(Effect.Send.class::isInstance);
         assertThat(receive(B, payload(4, 0), 5 * MS + 2)).noneMatch(Effect.Send.class::isInstance);
         assertThat(tick(6 * MS)).hasSize(2).allMatch(Effect.Send.class::isInstance);
-        // A node that has forgotten the source asks, and the answer names it.
-        assertThat(receive(B, new Payload(7, null, 2, 1, 0, false, TEXT, null), 6 * MS))
+        // A node that has evicted the log sends a request, and the response carries the publisher id.
+        assertThat(receive(B, new Payload(7, null, 2, 1, 0, false, BYTES, null), 6 * MS))
                 .containsExactly(send(B, new Want(7, 2, 2, false)));
     }
 
     @Test
-    void anUnconfirmedMessageIsAnnouncedAgainAndRequestedOnlyIfLost() {
+    void anUnackedMessageIsAnnouncedAgainAndRequestedOnlyIfLost() {
         receive(B, payload(1, 0), 1);
         receive(C, new Want(KEY, 1, 1, true), 2);
         receive(D, new Prune(KEY), 2);
         receive(B, payload(2, 0), 3);
         tick(11 * MS);
         assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.ACK_NEEDED, 2, 1)));
-        assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS)).containsExactly(send(C, given(OTHER, 2, 1, 59)));
+        assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS)).containsExactly(send(C, requested(OTHER, 2, 1, 59)));
         receive(C, ack(KEY, 2), 61 * MS);
-        assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("CONFIRM"));
+        assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("ACK_NEEDED"));
     }
 
     @Test
-    void aSecondAnnouncementOfAPushedMessageIsConfirmedAtOnce() {
+    void aSecondAnnouncementOfAPushedMessageIsAckedImmediately() {
         receive(B, payload(1, 0), 1);
         assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
         assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3)).containsExactly(send(B, new Want(KEY, 2, 2, false)));
@@ -255,28 +255,28 @@ class TopicsTest {
         receive(B, payload(1, 0), 0);
         receive(B, payload(4, 0), 1);
         assertThat(tick(1 + 5 * MS)).contains(send(B, new Want(KEY, 2, 3, false)));
-        assertThat(receive(B, given(OTHER, 2, 0, 0), 7 * MS)).contains(delivered(OTHER, 2, B, 7 * MS));
+        assertThat(receive(B, requested(OTHER, 2, 0, 0), 7 * MS)).contains(delivered(OTHER, 2, B, 7 * MS));
     }
 
     @Test
-    void orderedMessagesWaitForTheirPredecessors() {
-        PublisherId ordered = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
-        receive(B, pushed(ordered, 1), 0);
-        assertThat(receive(B, pushed(ordered, 3), 1)).noneMatch(effect -> effect instanceof Effect.Publish);
-        assertThat(receive(B, given(ordered, 2, 0, 0), 2))
-                .startsWith(delivered(ordered, 2, B, 2), delivered(ordered, 3, B, 2));
-        assertThat(receive(C, pushed(ordered, 2), 3)).noneMatch(effect -> effect instanceof Effect.Publish);
+    void fifoMessagesWaitForTheirPredecessors() {
+        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        receive(B, pushed(fifo, 1), 0);
+        assertThat(receive(B, pushed(fifo, 3), 1)).noneMatch(effect -> effect instanceof Effect.Publish);
+        assertThat(receive(B, requested(fifo, 2, 0, 0), 2))
+                .startsWith(delivered(fifo, 2, B, 2), delivered(fifo, 3, B, 2));
+        assertThat(receive(C, pushed(fifo, 2), 3)).noneMatch(effect -> effect instanceof Effect.Publish);
     }
 
     @Test
     void aNewcomerRequestsTheHistoryBeforeItDeliversInOrder() {
-        PublisherId ordered = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
-        assertThat(receive(B, pushed(ordered, 50), 0))
-                .contains(send(B, new Want(ordered.key(), 1, 49, false)))
+        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        assertThat(receive(B, pushed(fifo, 50), 0))
+                .contains(send(B, new Want(fifo.key(), 1, 49, false)))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        receive(B, given(ordered, 49, 0, 0), 1);
-        receive(B, new Gone(ordered, 47, 60_001, 0), 2); // published before this node joined: no loss
-        assertThat(receive(B, given(ordered, 48, 0, 0), 3))
+        receive(B, requested(fifo, 49, 0, 0), 1);
+        receive(B, new Gone(fifo, 47, 60_001, 0), 2); // published before this node joined: no loss
+        assertThat(receive(B, requested(fifo, 48, 0, 0), 3))
                 .noneMatch(effect -> effect.toString().contains("Lost"))
                 .satisfies(effects -> assertThat(sequences(effects)).containsExactly(48L, 49L, 50L));
     }
@@ -290,13 +290,13 @@ class TopicsTest {
         receive(B, pushed(earlier, 5), 3 * MINUTE);
         assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
-        PublisherId unclear = new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was set, or B slept
+        PublisherId unclear = new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
         receive(B, pushed(unclear, 5), 3 * MINUTE + 2);
         assertThat(receive(B, new Gone(unclear, 4, 70_000, 500_000), 3 * MINUTE + 3))
                 .contains(lost(unclear, 1, 4));
     }
 
-    /** Its clock was set forward by an hour, so that it took all messages for expired. */
+    /** The member's clock was stepped forward by an hour, so it treated all messages as expired. */
     @Test
     void aWrongClockOfOneMemberHidesNoMessageThatOthersHave() {
         receive(B, payload(1, 0), 0);
@@ -306,9 +306,9 @@ class TopicsTest {
         assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(OTHER, 2, D, 10_002 * MS));
     }
 
-    /** It slept for longer than nodes remember a source, or its clock is wrong. */
+    /** The member was suspended for longer than nodes keep a log, or its clock is wrong. */
     @Test
-    void aMemberThatSleptReportsALossOnce() {
+    void aLossReportedByASuspendedMemberIsPublishedOnce() {
         Gone gone = new Gone(OTHER, 1, 61_000, 3 * 86_400_000);
         for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
         assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(OTHER, 1, 1));
@@ -318,7 +318,7 @@ class TopicsTest {
     }
 
     @Test
-    void anUnprovenLossIsBelievedOnlyIfSeveralPeersAgree() {
+    void anUnprovenLossIsAcceptedOnlyIfSeveralPeersAgree() {
         receive(B, payload(1, 0), 0);
         assertThat(receive(B, new Gone(OTHER, TopicMessage.MAX_SEQUENCE, 61_000, 0), 2 * MINUTE))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
@@ -343,13 +343,13 @@ class TopicsTest {
         receive(C, new Prune(KEY), 1);
         receive(D, new Prune(KEY), 1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE - 1_000 * MS))
-                .contains(send(C, given(OTHER, 1, 1, 59_000)));
+                .contains(send(C, requested(OTHER, 1, 1, 59_000)));
         tick(MINUTE);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE))
                 .containsExactly(send(C, new Gone(OTHER, 1, 60_000, 0)));
-        // Another member kept it too long, because its machine was suspended.
+        // Another member retained it too long, because its host was suspended.
         for (int i = 2; i < 1_000; i++)
-            assertThat(sequences(receive(C, given(OTHER, 1, 1, 0), i * MINUTE))).isEmpty();
+            assertThat(sequences(receive(C, requested(OTHER, 1, 1, 0), i * MINUTE))).isEmpty();
     }
 
     @Test
@@ -361,7 +361,7 @@ class TopicsTest {
     }
 
     @Test
-    void aChildThatConfirmsNothingGetsAnnouncementsAndDelaysNobody() {
+    void aChildThatNeverAcksGetsAnnouncementsAndBlocksNoDelivery() {
         receive(B, payload(1, 0), 0);
         receive(C, new Want(KEY, 1, 1, true), 0);
         receive(D, new Prune(KEY), 0);
@@ -374,38 +374,38 @@ class TopicsTest {
     }
 
     @Test
-    void thePublisherWaitsForTheWindowAndIsRefusedIfTooMuchWaits() {
+    void thePublisherWaitsForTheWindowAndIsRejectedWhenTheQueueIsFull() {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, TEXT, 0));
-        assertThat(answers(effects)).isEqualTo(1); // the first builds the tree
+        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
+        assertThat(completions(effects)).isEqualTo(1); // the first builds the tree
         assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
                 .hasSize(99);
-        assertThat(effects.getLast().toString()).contains("publish again when earlier ones are accepted");
-        assertThat(answers(receive(B, new Want(OWN.key(), 1, 1, true), 1))).isEqualTo(256);
-        assertThat(answers(receive(B, ack(OWN.key(), 3), 2))).isEqualTo(2);
+        assertThat(effects.getLast().toString()).contains("the publish queue is full");
+        assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1))).isEqualTo(256);
+        assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(2);
     }
 
     @Test
     void membersReportAMessageOnlyWhenItsPublisherAsks() {
         node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false));
         threeNeighbours();
-        publish(Guarantee.RELIABLE, TEXT, 0);
-        assertThat(ask(10 * MS))
+        publish(Guarantee.RELIABLE, BYTES, 0);
+        assertThat(countDeliveries(10 * MS))
                 .containsExactly(
                         new Effect.Complete<>(8, new TopicCommand.Delivery(1, 1, 4)),
-                        new Effect.Broadcast<>(new Inquire(OWN.key(), 1)));
-        receive(B, new Report(OWN.key(), 1), 11 * MS);
-        receive(B, new Report(OWN.key(), 1), 11 * MS);
-        receive(C, new Report(OWN.key(), 999), 14 * MS); // it cannot have unpublished messages
-        assertThat(ask(15 * MS)).containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
+                        new Effect.Broadcast<>(new Inquire(LOCAL.key(), 1)));
+        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
+        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
+        receive(C, new Report(LOCAL.key(), 999), 14 * MS); // it cannot have unpublished messages
+        assertThat(countDeliveries(15 * MS)).containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
     }
 
-    private List<Effect<TopicMessage>> ask(long nowNanos) {
-        return handle(new Input.CommandReceived<>(8, new TopicCommand.CountDeliveries(OWN, 1)), nowNanos);
+    private List<Effect<TopicMessage>> countDeliveries(long nowNanos) {
+        return handle(new Input.CommandReceived<>(8, new TopicCommand.CountDeliveries(LOCAL, 1)), nowNanos);
     }
 
     @Test
-    void endlessAnnouncementsAndForeignSourcesCostABoundedAmount() {
+    void memoryIsBoundedUnderEndlessAnnouncementsAndPublishers() {
         for (int i = 1; i <= 100_000; i++) receive(B, announce(Urgency.LAZY, i, 0), 0);
         assertThat(tick(10_000 * MS)).hasSizeLessThanOrEqualTo(20_000);
         int delivered = 0;
@@ -449,7 +449,7 @@ class TopicsTest {
         assertThat(receive(B, bestEffort(600), 0)).contains(delivered(BEST_EFFORT, 600, B, 0));
         assertThat(receive(C, bestEffort(1), 1)).contains(delivered(BEST_EFFORT, 1, C, 1));
         assertThat(receive(D, bestEffort(1), 2)).noneMatch(effect -> effect instanceof Effect.Publish);
-        // Nobody requests earlier messages: only reliable ones need them.
+        // Earlier messages are not requested: only reliable topics need them.
         assertThat(tick(30 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
     }
 
@@ -459,27 +459,27 @@ class TopicsTest {
         receive(C, new Prune(BEST_EFFORT.key()), 0);
         receive(C, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 0))), 1);
         tick(500 * MS);
-        assertThat(receive(C, given(BEST_EFFORT, 2, 0, 0), 501 * MS))
+        assertThat(receive(C, requested(BEST_EFFORT, 2, 0, 0), 501 * MS))
                 .contains(send(B, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 1)))));
     }
 
     @Test
-    void aBestEffortPublisherWaitsForOccasionalConfirmations() {
+    void aBestEffortPublisherWaitsForOccasionalAcks() {
         PublisherId own = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
-        publish(Guarantee.BEST_EFFORT, TEXT, 0);
+        publish(Guarantee.BEST_EFFORT, BYTES, 0);
         receive(B, new Want(own.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
-        for (int i = 0; i < 400; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, TEXT, 1));
-        assertThat(answers(effects)).isEqualTo(256);
-        assertThat(answers(receive(B, ack(own.key(), 9), 2))).isEqualTo(8);
-        // Unconfirmed messages count as arrived or lost in the end, so a publisher never waits forever.
+        for (int i = 0; i < 400; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
+        assertThat(completions(effects)).isEqualTo(256);
+        assertThat(completions(receive(B, ack(own.key(), 9), 2))).isEqualTo(8);
+        // Unacked messages eventually leave the window, so a publisher never blocks indefinitely.
         assertThat(tick(401 * MS))
-                .noneMatch(effect -> effect.toString().contains("CONFIRM"))
-                .satisfies(last -> assertThat(answers(last)).isEqualTo(136));
+                .noneMatch(effect -> effect.toString().contains("ACK_NEEDED"))
+                .satisfies(last -> assertThat(completions(last)).isEqualTo(136));
     }
 
     @Test
-    void aBestEffortConfirmationNamesTheHighestReceivedSequence() {
+    void aBestEffortAckCarriesTheHighestReceivedSequence() {
         for (int i = 1; i <= 32; i++) if (i != 7) receive(B, bestEffort(i), i);
         assertThat(tick(20 * MS)).noneMatch(effect -> effect.toString().contains("Ack["));
         receive(B, bestEffort(33), 20 * MS);
@@ -492,7 +492,7 @@ class TopicsTest {
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 8 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
-        assertThat(receive(C, new Want(KEY, 1, 1, false), 30 * MS)).contains(send(C, given(OTHER, 1, 1, 30)));
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 30 * MS)).contains(send(C, requested(OTHER, 1, 1, 30)));
     }
 
     @Test
@@ -549,7 +549,7 @@ class TopicsTest {
     }
 
     @Test
-    void aWrongClockThatIsSetRightBringsNoMessageAgain() {
+    void aClockJumpCausesNoDuplicateDelivery() {
         assertThat(receive(B, payload(1, 0), 0)).contains(delivered(OTHER, 1, B, 0));
         handle(new Input.ClockJumped<>(3 * 86_400_000L * MS), 61_000 * MS);
         tick(63_000 * MS);
@@ -565,12 +565,12 @@ class TopicsTest {
                 .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));
         long key = BEST_EFFORT.key();
         assertThat(tick(start + 2_006 * MS)).containsExactly(send(B, new Want(key, 98, 98, false)));
-        assertThat(receive(B, given(BEST_EFFORT, 98, 0, 1_000), start + 2_007 * MS))
+        assertThat(receive(B, requested(BEST_EFFORT, 98, 0, 1_000), start + 2_007 * MS))
                 .contains(delivered(BEST_EFFORT, 98, B, start + 2_007 * MS));
         assertThat(tick(start + 2_020 * MS)).contains(send(B, new Want(key, 82, 97, false)));
-        assertThat(receive(B, given(BEST_EFFORT, 96, 0, 3_000), start + 2_021 * MS))
+        assertThat(receive(B, requested(BEST_EFFORT, 96, 0, 3_000), start + 2_021 * MS))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        assertThat(receive(B, given(BEST_EFFORT, 97, 0, 1_000), start + 2_022 * MS))
+        assertThat(receive(B, requested(BEST_EFFORT, 97, 0, 1_000), start + 2_022 * MS))
                 .contains(delivered(BEST_EFFORT, 97, B, start + 2_022 * MS));
         assertThat(tick(start + 9_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Want"));

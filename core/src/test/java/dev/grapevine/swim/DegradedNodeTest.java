@@ -23,35 +23,35 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a node that is in trouble itself, and how others treat its accusations. */
-class SickNodeTest {
+/** Tests a node that is degraded itself, and how others treat its suspicions. */
+class DegradedNodeTest {
     private static final long SECOND = 1_000_000_000L;
     private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
 
     private final Membership node = new Membership(member(0), LAN, random(1));
     private long now;
 
-    private List<Effect> give(Input input) {
+    private List<Effect> handle(Input input) {
         List<Effect> effects = new ArrayList<>();
         node.handle(input, now, effects);
         return effects;
     }
 
     private List<Effect> receive(int from, Message message) {
-        return give(new Input.Received(Route.datagram(address(from)), message));
+        return handle(new Input.Received(Route.datagram(address(from)), message));
     }
 
-    private List<Effect> until(long nanos) {
+    private List<Effect> runUntil(long nanos) {
         List<Effect> all = new ArrayList<>();
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
-            all.addAll(give(new Input.Tick()));
+            all.addAll(handle(new Input.Tick()));
         }
         now = nanos;
         return all;
     }
 
-    private void know(int... ids) {
+    private void addMembers(int... ids) {
         for (int id : ids) receive(id, new Update.Alive(member(id), 0));
     }
 
@@ -67,34 +67,34 @@ class SickNodeTest {
         return kinds;
     }
 
-    private static Update.Failed failed(int id, String judge, String... confirmers) {
+    private static Update.Failed failed(int id, String reporter, String... confirmers) {
         return new Update.Failed(
-                "n" + id, 1000, 0, new FailureReport(judge, List.of(confirmers), List.of(), 0, 700), 0);
+                "n" + id, 1000, 0, new FailureReport(reporter, List.of(confirmers), List.of(), 0, 700), 0);
     }
 
     @Test
-    void anIsolatedNodeAccusesNobodyUntilItsPatienceEnds() {
-        know(1, 2, 3, 4);
-        assertThat(kinds(until(14 * SECOND))).isEmpty();
-        assertThat(kinds(until(60 * SECOND))).as("3 others: 15 s").contains(Kind.SUSPECTED);
+    void anIsolatedNodeSuspectsNoMemberUntilATimeout() {
+        addMembers(1, 2, 3, 4);
+        assertThat(kinds(runUntil(14 * SECOND))).isEmpty();
+        assertThat(kinds(runUntil(60 * SECOND))).as("3 others: 15 s").contains(Kind.SUSPECTED);
     }
 
     @Test
-    void theSurvivorOfTwoNodesAccusesTheOther() {
-        know(1);
-        assertThat(kinds(until(5 * SECOND))).contains(Kind.SUSPECTED);
+    void theSurvivorOfTwoNodesSuspectsTheOther() {
+        addMembers(1);
+        assertThat(kinds(runUntil(5 * SECOND))).contains(Kind.SUSPECTED);
     }
 
     @Test
-    void anUnconfirmedVerdictIsOnlyAnAccusation() {
-        know(1, 2, 3, 4);
+    void anUnconfirmedFailureReportIsOnlyASuspicion() {
+        addMembers(1, 2, 3, 4);
         assertThat(kinds(receive(2, failed(1, "n2")))).containsExactly(Kind.SUSPECTED);
         assertThat(kinds(receive(3, failed(1, "n3", "n2")))).containsExactly(Kind.FAILED);
     }
 
     @Test
-    void aRefusedConnectionNeedsASecondWitness() {
-        know(1, 2, 3, 4);
+    void aClosedPortNeedsAConfirmation() {
+        addMembers(1, 2, 3, 4);
         List<FailureReport.Probe> refused = List.of(new FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, 1));
         FailureReport alone = new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may refuse
         assertThat(kinds(receive(2, new Update.Failed("n1", 1000, 0, alone, 0))))
@@ -105,91 +105,91 @@ class SickNodeTest {
     }
 
     @Test
-    void anAccusationByASuspectDoesNotCount() {
-        know(1, 2, 3, 4);
+    void aSuspicionReportedByASuspectDoesNotCount() {
+        addMembers(1, 2, 3, 4);
         receive(3, new Update.Suspect("n2", 1000, 0, "n3", 0));
         assertThat(receive(2, new Update.Suspect("n1", 1000, 0, "n2", 0))).isEmpty();
         assertThat(kinds(receive(2, failed(1, "n2", "n2")))).isEmpty();
         assertThat(status(1)).isEqualTo(Status.ALIVE);
-        // Accusations do not count either shortly after a refutation.
+        // Nor do its suspicions count shortly after it has refuted one.
         receive(2, new Update.Alive(member(2, 1000, 1, Status.ALIVE), 0));
         assertThat(kinds(receive(2, new Update.Suspect("n1", 1000, 0, "n2", 0))))
                 .isEmpty();
-        until(11 * SECOND);
+        runUntil(11 * SECOND);
         assertThat(kinds(receive(2, new Update.Suspect("n1", 1000, 0, "n2", 0))))
                 .contains(Kind.SUSPECTED);
     }
 
     @Test
-    void aSickNodeThatFailsRepeatedlyStaysOutForAWhile() {
-        know(1, 2, 3, 4);
-        for (int fall = 0; fall < 2; fall++) {
-            until(5 * (fall + 1) * SECOND);
+    void aDegradedNodeThatFlapsIsQuarantined() {
+        addMembers(1, 2, 3, 4);
+        for (int failure = 0; failure < 2; failure++) {
+            runUntil(5 * (failure + 1) * SECOND);
             receive(
                     1,
                     new Message.MemberRecord(
                             node.self().withStatus(Status.FAILED, node.self().incarnation())));
-            assertThat(node.self().incarnation()).as("it refutes at once").isEqualTo(fall + 1);
+            assertThat(node.self().incarnation()).as("it refutes at once").isEqualTo(failure + 1);
         }
-        until(15 * SECOND);
+        runUntil(15 * SECOND);
         List<Effect> third = receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 2)));
         assertThat(third)
                 .anyMatch(e -> e instanceof Effect.Publish(MembershipEvent.Quarantined r) && r.failures() == 3);
         assertThat(node.self().incarnation()).isEqualTo(2);
         receive(1, new Update.Suspect("n0", 1000, 7, "n1", 0));
-        assertThat(node.self().incarnation()).as("it still says nothing").isEqualTo(2);
-        until(330 * SECOND);
+        assertThat(node.self().incarnation()).as("it still does not refute").isEqualTo(2);
+        runUntil(330 * SECOND);
         assertThat(node.self().incarnation())
-                .as("it tries again, above all it has heard")
+                .as("it rejoins above every claimed incarnation")
                 .isEqualTo(8);
     }
 
     @Test
-    void aNodeThatStaysOutReturnsSoonAfterItIsWell() {
-        know(1, 2, 3, 4);
-        for (int fall = 0; fall < 3; fall++) {
-            until((10 + 6 * fall) * SECOND); // without answers
-            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
+    void aQuarantinedNodeRejoinsSoonAfterItRecovers() {
+        addMembers(1, 2, 3, 4);
+        for (int failure = 0; failure < 3; failure++) {
+            runUntil((10 + 6 * failure) * SECOND); // without acks
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, failure)));
         }
-        assertThat(node.self().incarnation()).as("it stays out").isEqualTo(2);
-        untilWell(67 * SECOND);
+        assertThat(node.self().incarnation()).as("it is quarantined").isEqualTo(2);
+        runWithAcks(67 * SECOND);
         assertThat(node.self().incarnation())
                 .as("although it had begun to probe rarely")
                 .isEqualTo(3);
     }
 
     @Test
-    void aHealthyNodeRefutesFiveTimesAndThenDoubtsItself() {
-        know(1, 2, 3, 4);
-        for (int fall = 0; fall < 5; fall++) {
-            untilWell(6 * (fall + 1) * SECOND);
+    void aHealthyNodeRefutesFiveFailuresAndIsQuarantinedAtTheSixth() {
+        addMembers(1, 2, 3, 4);
+        for (int failure = 0; failure < 5; failure++) {
+            runWithAcks(6 * (failure + 1) * SECOND);
             receive(
                     1,
                     new Message.MemberRecord(
                             node.self().withStatus(Status.FAILED, node.self().incarnation())));
         }
         assertThat(node.self().incarnation()).isEqualTo(5);
-        untilWell(36 * SECOND);
+        runWithAcks(36 * SECOND);
         receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 5)));
         assertThat(node.self().incarnation()).as("six times").isEqualTo(5);
     }
 
     @Test
-    void theSilenceOfAFailedMemberIsNoTroubleOfThisNode() {
-        know(1, 2, 3, 4);
+    void probingAFailedMemberDoesNotDegradeThisNode() {
+        addMembers(1, 2, 3, 4);
         receive(3, failed(4, "n3", "n2"));
         assertThat(status(4)).isEqualTo(Status.FAILED);
-        for (int fall = 0; fall < 3; fall++) {
-            untilWell(6 * (fall + 1) * SECOND);
-            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
+        for (int failure = 0; failure < 3; failure++) {
+            runWithAcks(6 * (failure + 1) * SECOND);
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, failure)));
         }
         assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(3);
     }
 
     @Test
-    void verdictsFromSeveralSidesOfAPartitionCountAsOneFailure() {
-        know(1, 2, 3, 4);
-        until(10 * SECOND); // without answers the node is in trouble
+    void reportsFromSeveralSidesOfAPartitionCountAsOneFailure() {
+        addMembers(1, 2, 3, 4);
+        runUntil(10 * SECOND); // without acks the node is degraded
         for (int side = 0; side < 10; side++)
             receive(
                     1,
@@ -202,13 +202,13 @@ class SickNodeTest {
     @CsvSource({"n0, true, 3", "n2, true, 2", "n0, false, 2"})
     void onlyAMemberThatThisNodeMissedItselfAndThatReturnedShowsAPartition(
             String confirmer, boolean returns, int refuted) {
-        know(1, 2, 3, 4);
+        addMembers(1, 2, 3, 4);
         receive(3, failed(4, "n3", confirmer));
         assertThat(status(4)).isEqualTo(Status.FAILED);
         if (returns) receive(4, new Update.Alive(member(4, 1000, 1, Status.ALIVE), 0));
-        for (int fall = 0; fall < 3; fall++) {
-            until(5 * (fall + 1) * SECOND); // without answers
-            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, fall)));
+        for (int failure = 0; failure < 3; failure++) {
+            runUntil(5 * (failure + 1) * SECOND); // without acks
+            receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, failure)));
         }
         assertThat(node.self().incarnation()).isEqualTo(refuted);
     }
@@ -216,34 +216,34 @@ class SickNodeTest {
     @ParameterizedTest(name = "relays miss {0} members too: refutes {1} of 3")
     @CsvSource({"2, 2", "3, 3"})
     void threeMembersThatRelaysMissTooShowAPartition(int missed, int refuted) {
-        know(1, 2, 3, 4, 5, 6);
-        failThrice(() -> untilNacked(now + 25 * SECOND, missed));
+        addMembers(1, 2, 3, 4, 5, 6);
+        failThreeTimes(() -> runWithNacks(now + 25 * SECOND, missed));
         assertThat(node.self().incarnation()).isEqualTo(refuted);
     }
 
     @Test
-    void aNodeThatStaysOutReturnsWhenItFindsAPartition() {
-        know(1, 2, 3, 4, 5, 6);
-        failThrice(() -> until(now + 6 * SECOND));
-        assertThat(node.self().incarnation()).as("it stays out").isEqualTo(2);
-        untilNacked(now + 40 * SECOND, 6); // it is not well, and its patience lasts for 300 s
+    void aQuarantinedNodeRejoinsWhenItDetectsAPartition() {
+        addMembers(1, 2, 3, 4, 5, 6);
+        failThreeTimes(() -> runUntil(now + 6 * SECOND));
+        assertThat(node.self().incarnation()).as("it is quarantined").isEqualTo(2);
+        runWithNacks(now + 40 * SECOND, 6); // it is still degraded, and the quarantine would time out only after 300 s
         assertThat(node.self().incarnation()).isEqualTo(3);
     }
 
     @Test
-    void aStayLongAgoDoesNotLengthenTheNextOne() {
-        know(1, 2, 3, 4);
-        for (int stay = 1; stay <= 2; stay++) {
-            failThrice(() -> until(now + 6 * SECOND));
-            assertThat(node.self().incarnation()).as("it stays out").isEqualTo(3 * stay - 1);
-            untilWell(now + 45 * SECOND);
-            assertThat(node.self().incarnation()).isEqualTo(3 * stay);
-            untilWell(now + 1_200 * SECOND);
+    void anOldQuarantineDoesNotLengthenTheNextOne() {
+        addMembers(1, 2, 3, 4);
+        for (int quarantine = 1; quarantine <= 2; quarantine++) {
+            failThreeTimes(() -> runUntil(now + 6 * SECOND));
+            assertThat(node.self().incarnation()).as("it is quarantined").isEqualTo(3 * quarantine - 1);
+            runWithAcks(now + 45 * SECOND);
+            assertThat(node.self().incarnation()).isEqualTo(3 * quarantine);
+            runWithAcks(now + 1_200 * SECOND);
         }
     }
 
-    private void failThrice(Runnable before) {
-        for (int fall = 0; fall < 3; fall++) {
+    private void failThreeTimes(Runnable before) {
+        for (int failure = 0; failure < 3; failure++) {
             before.run();
             receive(
                     1,
@@ -252,29 +252,29 @@ class SickNodeTest {
         }
     }
 
-    /** Lets time pass while nobody answers, but relays send a nack for the last {@code missed} of six members. */
-    private void untilNacked(long nanos, int missed) {
+    /** Advances time without any ack, while relays nack for the last {@code missed} of six members. */
+    private void runWithNacks(long nanos, int missed) {
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
-            for (Effect effect : give(new Input.Tick()))
+            for (Effect effect : handle(new Input.Tick()))
                 for (int id = 6; id > 6 - missed; id--)
                     if (effect instanceof Effect.Send(Route to, Message.PingRequest request)
                             && request.address().equals(address(id)))
-                        give(new Input.Received(to, new Message.Nack(request.sequence())));
+                        handle(new Input.Received(to, new Message.Nack(request.sequence())));
         }
         now = nanos;
     }
 
-    /** Lets time pass while all members but failed ones answer probes. */
-    private void untilWell(long nanos) {
+    /** Advances time while all live members ack. */
+    private void runWithAcks(long nanos) {
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
-            for (Effect effect : give(new Input.Tick()))
+            for (Effect effect : handle(new Input.Tick()))
                 if (effect instanceof Effect.Send(Route to, Message.Ping ping)
                         && node.members().stream()
                                 .anyMatch(member ->
                                         member.isLive() && member.address().equals(to.address())))
-                    give(new Input.Received(to, new Message.Ack(ping.sequence(), 0)));
+                    handle(new Input.Received(to, new Message.Ack(ping.sequence(), 0)));
         }
         now = nanos;
     }

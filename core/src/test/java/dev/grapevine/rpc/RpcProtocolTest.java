@@ -1,0 +1,245 @@
+package dev.grapevine.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.TestRuns;
+import dev.grapevine.core.Event;
+import dev.grapevine.protocol.ProtocolNet;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+class RpcProtocolTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net = net(1);
+
+    private static ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net(long seed) {
+        return new ProtocolNet<>(RpcMessage::decode, (self, random) -> new RpcProtocol(), seed);
+    }
+
+    /** Starts two nodes that echo each request's payload. */
+    private void echo() {
+        net.observe(new ProtocolNet.Observer<>() {
+            @Override
+            public void published(int node, Event event) {
+                if (event instanceof RequestReceived request)
+                    net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
+            }
+        });
+        add(net, 2);
+        net.run(SECOND);
+    }
+
+    private static void add(ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net, int nodes) {
+        net.add(nodes);
+        for (int i = 0; i < nodes; i++) net.submit(i, new RpcCommand.SetHandler("echo", true));
+    }
+
+    private static RpcCommand request(int member, String text) {
+        return new RpcCommand.Request("n" + member, "echo", "", text.getBytes(StandardCharsets.UTF_8), 5 * SECOND);
+    }
+
+    private static String describe(ProtocolNet.Reply reply) {
+        RpcProtocol.Result result = (RpcProtocol.Result) reply.result();
+        return result.status() + " " + new String(result.payload(), StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void anRpcCostsARequestAResponseAndAnAck() {
+        echo();
+        var reply = net.submit(0, request(1, "hello"));
+        net.run(SECOND);
+        assertThat(describe(reply)).isEqualTo("OK hello");
+        assertThat(net.messages()).isEqualTo(3);
+    }
+
+    @Test
+    void framesLostOverUdpAreRetransmittedOverTcp() {
+        echo();
+        net.loss(1);
+        var reply = net.submit(0, request(1, "hello"));
+        net.run(SECOND / 5);
+        assertThat(reply.isDone()).isFalse();
+        net.run(SECOND);
+        assertThat(describe(reply)).isEqualTo("OK hello");
+    }
+
+    @Test
+    void aNodeCallsItselfWithoutAMessage() {
+        echo();
+        assertThat(describe(net.submit(0, request(0, "me")))).isEqualTo("OK me");
+        assertThat(net.messages()).isZero();
+    }
+
+    @Test
+    void aRequestForAnUnknownHandlerFails() {
+        echo();
+        net.submit(1, new RpcCommand.SetHandler("echo", false));
+        var reply = net.submit(0, request(1, "hello"));
+        net.run(SECOND);
+        assertThat(describe(reply)).isEqualTo("NO_HANDLER ");
+    }
+
+    @Test
+    void aRequestTimesOutAndItsLateResponseIsRejected() {
+        add(net, 2);
+        net.run(SECOND);
+        var reply = net.submit(0, request(1, "hello"));
+        net.run(6 * SECOND);
+        assertThat(describe(reply)).isEqualTo("TIMED_OUT ");
+        RequestReceived late = (RequestReceived) net.events().getFirst().event();
+        assertThat(net.submit(1, new RpcCommand.Respond(late, RpcStatus.OK, new byte[0]))
+                        .rejection())
+                .isEqualTo("response is too late: the request from n0 has timed out");
+    }
+
+    @Test
+    void aRestartFailsTheRequestsToTheOldProcess() {
+        add(net, 2);
+        net.run(SECOND);
+        var reply = net.submit(0, request(1, "hello"));
+        net.run(SECOND);
+        net.restart(1);
+        net.run(SECOND);
+        assertThat(describe(reply)).isEqualTo("RESTARTED ");
+    }
+
+    @Test
+    void anInvalidRequestIsRejectedWithTheReason() {
+        add(net, 2);
+        net.run(SECOND);
+        assertThat(net.submit(0, request(7, "hello")).rejection()).isEqualTo("unknown member: n7");
+        assertThat(net.submit(0, new RpcCommand.Request("n1", "", "", new byte[0], 1))
+                        .rejection())
+                .isEqualTo("handler name must be 1 to 128 bytes of UTF-8: 0");
+        assertThat(net.submit(0, new RpcCommand.Request("n1", "a", "", new byte[(16 << 20) + 1], 1))
+                        .rejection())
+                .isEqualTo("request payload is 16777217 bytes, the limit is 16777216 bytes");
+    }
+
+    @Test
+    void largeRequestsWaitForTheSendWindow() {
+        echo();
+        List<ProtocolNet.Reply> replies = new ArrayList<>();
+        for (int i = 0; i < 20; i++)
+            replies.add(net.submit(0, new RpcCommand.Request("n1", "echo", "", new byte[3 << 20], 60 * SECOND)));
+        assertThat(net.messages()).isEqualTo(1);
+        net.run(30 * SECOND);
+        assertThat(replies).allMatch(reply -> ((RpcProtocol.Result) reply.result()).status() == RpcStatus.OK);
+    }
+
+    @Test
+    void aHungMemberBlocksOnlyTheRequestsToItself() {
+        echo();
+        net.add();
+        net.run(SECOND);
+        net.pause(2, 60 * SECOND);
+        RpcCommand large = new RpcCommand.Request("n2", "echo", "", new byte[1 << 20], 5 * SECOND);
+        for (int i = 0; i < 64; i++) assertThat(net.submit(0, large).isDone()).isFalse();
+        assertThat(net.submit(0, large).rejection()).isEqualTo("send queue for n2 is full (64 MiB); retry later");
+        var healthy = net.submit(0, request(1, "hello"));
+        net.run(7 * SECOND);
+        assertThat(describe(healthy)).isEqualTo("OK hello");
+        assertThat(net.submit(0, large).isDone())
+                .as("requests that timed out free the queue")
+                .isFalse();
+    }
+
+    @Test
+    void theResponseQueueOfAStalledCallerIsBounded() {
+        add(net, 2);
+        net.run(SECOND);
+        List<ProtocolNet.Reply> replies = new ArrayList<>();
+        for (int i = 0; i < 10; i++) replies.add(net.submit(0, request(1, "")));
+        net.run(SECOND);
+        net.pause(0, SECOND);
+        byte[] largest = new byte[RpcMessage.MAX_PAYLOAD_BYTES];
+        for (int i = 0; i < 9; i++)
+            net.submit(
+                    1,
+                    new RpcCommand.Respond((RequestReceived) net.events().get(i).event(), RpcStatus.OK, largest));
+        net.run(2 * SECOND);
+        net.submit(1, new RpcCommand.Respond((RequestReceived) net.events().get(9).event(), RpcStatus.OK, new byte[] {'x'
+        }));
+        net.run(SECOND / 2);
+        assertThat(replies.subList(0, 8))
+                .allMatch(reply -> ((RpcProtocol.Result) reply.result()).status() == RpcStatus.OK);
+        assertThat(((RpcProtocol.Result) replies.get(8).result()).status()).isEqualTo(RpcStatus.FAILED);
+        assertThat(describe(replies.get(8))).contains("128 MiB are already queued for the caller");
+        assertThat(describe(replies.get(9))).isEqualTo("OK x");
+    }
+
+    /**
+     * Every request completes once. It is handled at most once and in order, and never by a process that started later.
+     */
+    @Test
+    void deliveryIsAtMostOnceAndOrderedUnderFaults() {
+        TestRuns.forEachSeed(50, 300, RpcProtocolTest::runWithFaults);
+    }
+
+    private record Sent(int caller, long generation, ProtocolNet.Reply reply) {}
+
+    private static void runWithFaults(long seed) {
+        var net = net(seed);
+        RandomGenerator random = net.random();
+        Map<String, Long> last = new HashMap<>();
+        Set<Long> handled = new HashSet<>();
+        List<String> violations = new ArrayList<>();
+        net.observe(new ProtocolNet.Observer<>() {
+            @Override
+            public void published(int node, Event event) {
+                RequestReceived request = (RequestReceived) event;
+                String[] words = new String(request.payload(), StandardCharsets.UTF_8).split(" ");
+                long number = Long.parseLong(words[0]);
+                if (!handled.add(number)) violations.add("handled twice: " + request);
+                if (last.merge(request.sender() + request.generation() + "-" + node, number, Math::max) != number)
+                    violations.add("out of order: " + request);
+                if (generationOf(net, node) > Long.parseLong(words[1])) violations.add("reached a later generation: " + request);
+                if (random.nextInt(4) > 0) net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
+            }
+        });
+        int nodes = 2 + random.nextInt(4);
+        add(net, nodes);
+        net.detectionDelay(random.nextLong(2 * SECOND));
+        net.loss(random.nextInt(3) * 0.1);
+        net.duplicates(random.nextInt(2) * 0.1);
+        net.run(3 * SECOND);
+        List<Sent> sent = new ArrayList<>();
+        for (int i = 0; i < 200; i++) {
+            int from = random.nextInt(nodes);
+            int to = random.nextInt(nodes);
+            switch (random.nextInt(40)) {
+                case 0 -> {
+                    net.restart(from);
+                    net.submit(from, new RpcCommand.SetHandler("echo", true));
+                }
+                case 1 -> net.partition(0, random.nextInt(2), 0, 1);
+                case 2, 3 -> net.heal();
+                case 4, 5, 6 -> net.breakStream(from, to);
+                default -> {
+                    // Large requests use TCP, interleaved with small ones over UDP.
+                    String text = i + " " + generationOf(net, to) + " " + "x".repeat(random.nextInt(8) == 0 ? 2_000 : 0);
+                    sent.add(new Sent(from, generationOf(net, from), net.submit(from, request(to, text))));
+                }
+            }
+            net.run(random.nextLong(SECOND / 5));
+        }
+        net.run(20 * SECOND);
+        assertThat(violations).as("seed %d", seed).isEmpty();
+        assertThat(sent)
+                .as("seed %d: only requests of an ended process may stay incomplete", seed)
+                .filteredOn(request -> request.generation() == generationOf(net, request.caller()))
+                .allMatch(request -> request.reply().isDone());
+    }
+
+    private static long generationOf(ProtocolNet<?, ?, ?> net, int node) {
+        return net.context(node).self().generation();
+    }
+}
