@@ -14,28 +14,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Sends messages to all members over a spanning tree, with about one copy per member. Created by {@link
- * Grapevine#topic}; immutable and thread-safe.
- *
+ * A pub/sub topic. Messages are broadcast to all members over a spanning tree, at about one copy per member. Created by
+ * {@link Grapevine#topic}; immutable and thread-safe.
  * <pre>{@code
  * Topic deploy = node.topic("deploy");
- * deploy.subscribe(message -> System.out.println(message.origin() + ": " + message.text()));
+ * deploy.subscribe(message -> System.out.println(message.origin() + ": " + message.asString()));
  * deploy.publish("version 7");
  * }</pre>
  */
 public final class Topic {
     /**
-     * A message from this or another node.
+     * A delivered message, from a peer or from this node.
      *
-     * @param origin the name of the node that published it
-     * @param sequence number among that node's messages on the topic, from 1
-     * @param bytes a copy for the subscriber
-     * @param at when it arrived here
+     * @param origin the name of the publisher
+     * @param sequence per publisher and topic, starting at 1
+     * @param bytes a copy of the payload
+     * @param at when this node received it
      */
-    @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Message(String origin, long sequence, byte[] bytes, Instant at) {
-        /** The bytes as UTF-8. */
-        public String text() {
+        /** Returns the payload decoded as UTF-8. */
+        public String asString() {
             return new String(bytes, StandardCharsets.UTF_8);
         }
 
@@ -46,84 +45,85 @@ public final class Topic {
     }
 
     /**
-     * How many members have a message.
+     * The delivery status of a message.
      *
-     * @param have members that are known to have it
-     * @param members all live members
+     * @param received number of members known to have received it
+     * @param members number of live members
      */
-    public record Delivery(int have, int members) {}
+    public record Delivery(int received, int members) {}
 
     /**
-     * Messages {@code first..last} of a node that no member stores any more. If this node was away for nearly a day or
-     * longer, the others have forgotten what it missed. Then the origin is empty, and both numbers are 0.
+     * A publisher's messages {@code first..last}, which no member retains any longer. After an outage of about a day or
+     * more, even the range is unknown; the origin is then empty and both numbers are 0.
      */
     public record Loss(String origin, long first, long last) {}
 
     /** A message that this node has published. */
     public static final class Publication {
-        private static final long FIRST_LOOK_MILLIS = 4;
+        private static final long FIRST_POLL_MILLIS = 4;
 
-        private final PublisherId source;
+        private final PublisherId publisher;
         private final long sequence;
         private final Driver driver;
 
-        private Publication(PublisherId source, long sequence, Driver driver) {
-            this.source = source;
+        private Publication(PublisherId publisher, long sequence, Driver driver) {
+            this.publisher = publisher;
             this.sequence = sequence;
             this.driver = driver;
         }
 
-        /** The number among this node's messages on the topic, from 1. */
+        /** Returns the message's sequence number, per publisher and topic, starting at 1. */
         public long sequence() {
             return sequence;
         }
 
         /**
-         * How many members have reported this message so far. The first call asks them to report. Fails with {@link
-         * RejectedException} after the retention window. Members do not report {@link Guarantee#BEST_EFFORT} messages.
+         * Returns how many members have acknowledged this message so far. The first call requests the acknowledgements.
+         * Fails with {@link RejectedException} after the retention window. {@link Guarantee#BEST_EFFORT} messages are
+         * not acknowledged.
          */
         public CompletableFuture<Delivery> delivery() {
-            return driver.command(new TopicCommand.CountDeliveries(source, sequence), answer -> {
-                TopicCommand.Delivery now = (TopicCommand.Delivery) answer;
+            return driver.command(new TopicCommand.CountDeliveries(publisher, sequence), result -> {
+                TopicCommand.Delivery now = (TopicCommand.Delivery) result;
                 return new Delivery(now.received(), now.members());
             });
         }
 
         /**
-         * Completes when all live members have reported this message, usually within 0.1 s. Fails like {@link
+         * Returns a future that completes when all live members have acknowledged this message. Fails like {@link
          * #delivery}.
          */
-        public CompletableFuture<Delivery> awaitDelivered() {
-            if (source.guarantee() == Guarantee.BEST_EFFORT)
+        public CompletableFuture<Delivery> deliveredToAll() {
+            if (publisher.guarantee() == Guarantee.BEST_EFFORT)
                 return CompletableFuture.failedFuture(
-                        new RejectedException("members do not report best-effort messages: choose another guarantee"));
-            return awaitDelivered(FIRST_LOOK_MILLIS);
+                        new RejectedException("BEST_EFFORT messages are not acknowledged; use RELIABLE or FIFO"));
+            return deliveredToAll(FIRST_POLL_MILLIS);
         }
 
-        private CompletableFuture<Delivery> awaitDelivered(long pauseMillis) {
+        private CompletableFuture<Delivery> deliveredToAll(long backoffMillis) {
             return delivery()
-                    .thenCompose(now -> now.have() >= now.members()
+                    .thenCompose(now -> now.received() >= now.members()
                             ? CompletableFuture.completedFuture(now)
                             : driver.<Void>promise()
-                                    .completeOnTimeout(null, pauseMillis, TimeUnit.MILLISECONDS)
+                                    .completeOnTimeout(null, backoffMillis, TimeUnit.MILLISECONDS)
                                     .thenComposeAsync(
-                                            nothing -> awaitDelivered(Math.min(2 * pauseMillis, 1_000)),
-                                            driver.work()));
+                                            ignored -> deliveredToAll(Math.min(2 * backoffMillis, 1_000)),
+                                            driver.executor()));
         }
     }
 
-    private final Listeners listeners;
+    private final ListenerRegistry listeners;
     private final Driver driver;
     private final String name;
     private final Guarantee guarantee;
     private final int retentionMillis;
 
-    Topic(Listeners listeners, Driver driver, String name) {
+    Topic(ListenerRegistry listeners, Driver driver, String name) {
         this(listeners, driver, name, Guarantee.RELIABLE, 60_000);
     }
 
-    private Topic(Listeners listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
-        new PublisherId(name, "x", 0, guarantee, retentionMillis); // checks the limits
+    private Topic(ListenerRegistry listeners, Driver driver, String name, Guarantee guarantee, int retentionMillis) {
+        new PublisherId(name, "x", 0, guarantee, retentionMillis); // validates the arguments
         this.listeners = listeners;
         this.driver = driver;
         this.name = name;
@@ -131,78 +131,81 @@ public final class Topic {
         this.retentionMillis = retentionMillis;
     }
 
-    /** The topic's name. */
+    /** Returns the topic's name. */
     public String name() {
         return name;
     }
 
-    /** The guarantee for messages published with this object. */
+    /** Returns the guarantee for messages published through this object. */
     public Guarantee guarantee() {
         return guarantee;
     }
 
-    /** The same topic with another guarantee for published messages; the default is {@link Guarantee#RELIABLE}. */
+    /**
+     * Returns this topic with another delivery guarantee for published messages; the default is {@link
+     * Guarantee#RELIABLE}.
+     */
     public Topic withGuarantee(Guarantee guarantee) {
         return new Topic(listeners, driver, name, guarantee, retentionMillis);
     }
 
     /**
-     * The same topic with another retention window. Members keep a message for that time, if their memory allows, for
-     * members that lack it.
+     * Returns this topic with another retention window for published messages. Members keep a message for
+     * retransmission this long, as far as {@link Grapevine.Builder#topicBufferBytes} allows.
      *
-     * @param retention up to a day; the default is a minute
+     * @param retention up to one day; the default is one minute
      */
     public Topic withRetention(Duration retention) {
         if (retention.isNegative() || retention.toMillis() > PublisherId.MAX_RETENTION_MILLIS)
-            throw new IllegalArgumentException("a retention of " + retention + " is not between nothing and a day");
+            throw new IllegalArgumentException("retention must be between zero and one day: " + retention);
         return new Topic(listeners, driver, name, guarantee, (int) retention.toMillis());
     }
 
-    /** Publishes a text; see {@link #publish(byte[])}. */
+    /** Publishes a UTF-8 string; see {@link #publish(byte[])}. */
     public CompletableFuture<Publication> publish(String text) {
         return publish(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Publishes up to 64 MiB to all members, this node included. Small messages travel along the tree; members fetch
-     * large ones from each other in checked chunks.
+     * Publishes a message of up to 64 MiB to all members, including this node. Small messages are pushed along the
+     * tree; large ones are fetched from peers in checksummed chunks.
      *
-     * @return completes once the message is on its way. This takes longer while the members next to this node have too
-     *     many unconfirmed messages. Fails with {@link RejectedException} if too many messages wait
+     * @return completes once the message is sent. This is the backpressure: it is delayed while this node's neighbors
+     *     have too many unacknowledged messages. Fails with {@link RejectedException} if the publish queue is full
      * @throws IllegalArgumentException above 64 MiB
      */
     public CompletableFuture<Publication> publish(byte[] bytes) {
         TopicCommand command = new TopicCommand.Publish(name, guarantee, retentionMillis, bytes.clone());
-        return driver.command(command, answer -> {
-            TopicCommand.Published published = (TopicCommand.Published) answer;
+        return driver.command(command, result -> {
+            TopicCommand.Published published = (TopicCommand.Published) result;
             return new Publication(published.publisher(), published.sequence(), driver);
         });
     }
 
     /**
-     * Adds a listener for all messages on the topic from now on, from any node. It receives each once. If a listener is
-     * 16,384 events behind, it misses the next ones, and the log gives their number.
+     * Adds a listener for all future messages on this topic, each delivered once. If the node's listeners fall 16,384
+     * events behind, further events are dropped and their number is logged.
      */
     public Subscription subscribe(Consumer<? super Message> listener) {
         return listeners.add(event -> {
-            if (event instanceof TopicEvent.Delivered arrived
-                    && arrived.publisher().topic().equals(name))
+            if (event instanceof TopicEvent.Delivered delivered
+                    && delivered.publisher().topic().equals(name))
                 listener.accept(new Message(
-                        arrived.publisher().origin(),
-                        arrived.sequence(),
-                        arrived.bytes().clone(),
-                        driver.instant(arrived.atNanos())));
+                        delivered.publisher().origin(),
+                        delivered.sequence(),
+                        delivered.bytes().clone(),
+                        driver.instant(delivered.atNanos())));
         });
     }
 
     /**
-     * Adds a listener for messages on the topic that this node will never receive, because it was away for longer than
-     * the retention window.
+     * Adds a listener for messages that this node will never receive, because it was unreachable for longer than they
+     * were retained.
      */
     public Subscription onLost(Consumer<? super Loss> listener) {
         return listeners.add(event -> {
-            if (event instanceof TopicEvent.Lost(PublisherId source, long first, long last)
-                    && source.topic().equals(name)) listener.accept(new Loss(source.origin(), first, last));
+            if (event instanceof TopicEvent.Lost(PublisherId publisher, long first, long last)
+                    && publisher.topic().equals(name)) listener.accept(new Loss(publisher.origin(), first, last));
             if (event instanceof TopicEvent.Missed) listener.accept(new Loss("", 0, 0));
         });
     }

@@ -1,7 +1,7 @@
 package dev.grapevine.agent;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.Query;
+import dev.grapevine.Response;
 import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class Agents {
     @FunctionalInterface
     interface Reader<T> {
         @Nullable
-        T read(Query.Answer answer, long askedNanos);
+        T read(Response answer, long askedNanos);
     }
 
     /**
@@ -35,7 +35,8 @@ final class Agents {
             List<CompletableFuture<@Nullable T>> asked = new ArrayList<>();
             for (String member : members.subList(i, Math.min(i + AT_ONCE, members.size()))) {
                 long began = System.nanoTime();
-                asked.add(node.ask(member, handler, question, PATIENCE)
+                asked.add(node.rpc()
+                        .request(member, handler, question, PATIENCE)
                         .<@Nullable T>thenApply(answer -> reader.read(answer, began + (System.nanoTime() - began) / 2))
                         .exceptionally(silent -> null));
             }

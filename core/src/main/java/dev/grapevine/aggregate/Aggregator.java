@@ -183,8 +183,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             }
             case AggregateCommand.Read(String name) -> {
                 Aggregate aggregate = aggregates.get(name);
-                if (aggregate == null)
-                    throw new IllegalArgumentException("unknown aggregate: " + name);
+                if (aggregate == null) throw new IllegalArgumentException("unknown aggregate: " + name);
                 return aggregate.completed == null ? aggregate.result() : aggregate.completed;
             }
         }
@@ -208,7 +207,8 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
         Aggregate known = aggregates.get(name);
         if (known != null) {
             known.value = value;
-            if (!known.counted && EARLY_DIVISOR * known.cycles <= cyclesPerEpoch) known.count(value); // enough cycles remain
+            if (!known.counted && EARLY_DIVISOR * known.cycles <= cyclesPerEpoch)
+                known.count(value); // enough cycles remain
             return;
         }
         int bytes = Wire.utf8Size(name);
@@ -216,8 +216,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
             throw new IllegalArgumentException(
                     "aggregate name must be 1 to " + AggregateMessage.MAX_NAME_BYTES + " bytes of UTF-8: " + bytes);
         if (aggregates.size() >= MAX_NAMES)
-            throw new IllegalArgumentException(
-                    "too many aggregates: the limit is " + MAX_NAMES + " aggregates");
+            throw new IllegalArgumentException("too many aggregates: the limit is " + MAX_NAMES + " aggregates");
         begin(new Aggregate(name), value, 1);
     }
 

@@ -76,12 +76,15 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
             List<Effect<CoordinateMessage>> effects) {
         switch (input) {
             case Input.BeforeProbe(Address peer) -> {
-                long interval = requests < INITIAL_REQUESTS ? 0 : requests < WARMUP_REQUESTS ? WARMUP_INTERVAL_NANOS : STEADY_INTERVAL_NANOS;
+                long interval = requests < INITIAL_REQUESTS
+                        ? 0
+                        : requests < WARMUP_REQUESTS ? WARMUP_INTERVAL_NANOS : STEADY_INTERVAL_NANOS;
                 if (context.nowNanos() - requestedNanos >= interval) request(peer, context, effects);
             }
             case Input.Received(Address from, CoordinateMessage(Coordinate coordinate)) -> {
                 Peer known = peers.get(from); // null if this node did not request it
-                if (coordinate == null) effects.add(new Effect.Send<>(from, new CoordinateMessage(vivaldi.coordinate())));
+                if (coordinate == null)
+                    effects.add(new Effect.Send<>(from, new CoordinateMessage(vivaldi.coordinate())));
                 else if (known != null) {
                     known.coordinate = coordinate;
                     known.atNanos = context.nowNanos();
@@ -130,7 +133,9 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
     private @Nullable Coordinate coordinateFor(Member member, PendingEstimate estimate, ProtocolContext context) {
         if (isSelf(member, context)) return vivaldi.coordinate();
         Peer known = peers.get(member.address());
-        return known != null && (known.atNanos >= estimate.sinceNanos || estimate.hasTimedOut(context)) ? known.coordinate : null;
+        return known != null && (known.atNanos >= estimate.sinceNanos || estimate.hasTimedOut(context))
+                ? known.coordinate
+                : null;
     }
 
     private void completePending(ProtocolContext context, List<Effect<CoordinateMessage>> effects) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 public record Address(long high, long low, int port, boolean v6) implements Comparable<Address> {
     public Address {
         if (port < 0 || port > 0xFFFF) throw new IllegalArgumentException("port must be in 0..65535: " + port);
-        if (!v6 && (high != 0 || low >>> 32 != 0)) throw new IllegalArgumentException("an IPv4 address must fit in four bytes");
+        if (!v6 && (high != 0 || low >>> 32 != 0))
+            throw new IllegalArgumentException("an IPv4 address must fit in four bytes");
     }
 
     // Hot path: addresses are compared for every packet, and the generated method is slow until JIT-compiled.

@@ -52,7 +52,8 @@ public record Member(
         if (incarnation < 0 || incarnation > MAX_INCARNATION)
             throw new IllegalArgumentException("incarnation must be in 0.." + MAX_INCARNATION + ": " + incarnation);
         if (minProtocol < 1 || maxProtocol < minProtocol || maxProtocol > 255)
-            throw new IllegalArgumentException("minProtocol..maxProtocol must be a range in 1..255: " + minProtocol + ".." + maxProtocol);
+            throw new IllegalArgumentException(
+                    "minProtocol..maxProtocol must be a range in 1..255: " + minProtocol + ".." + maxProtocol);
     }
 
     // Compares the most selective fields first, because a mass join compares millions of members.

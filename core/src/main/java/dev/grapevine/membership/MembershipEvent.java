@@ -71,7 +71,8 @@ public sealed interface MembershipEvent extends Event {
     record NameConflict(Member winner, Member loser, boolean selfLost, Address from) implements MembershipEvent {
         /** Returns a human-readable description and the remedy. */
         public String message() {
-            return "name conflict: the node at " + loser.address() + " cannot join because the live node at " + winner.address() + " is also named " + winner.name() + ". Give each node a unique name";
+            return "name conflict: the node at " + loser.address() + " cannot join because the live node at "
+                    + winner.address() + " is also named " + winner.name() + ". Give each node a unique name";
         }
     }
 

@@ -69,7 +69,8 @@ public record MembershipSettings(
         checkPositive("probeIntervalNanos", probeIntervalNanos);
         checkPositive("minProbeTimeoutNanos", minProbeTimeoutNanos);
         if (maxProbeTimeoutNanos < minProbeTimeoutNanos)
-            throw new IllegalArgumentException("maxProbeTimeoutNanos must be at least minProbeTimeoutNanos: " + maxProbeTimeoutNanos);
+            throw new IllegalArgumentException(
+                    "maxProbeTimeoutNanos must be at least minProbeTimeoutNanos: " + maxProbeTimeoutNanos);
         checkRange("indirectProbes", indirectProbes, 0, 16);
         checkPositive("gossipIntervalNanos", gossipIntervalNanos);
         checkRange("gossipFanout", gossipFanout, 1, 32);

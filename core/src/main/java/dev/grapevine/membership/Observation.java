@@ -1,4 +1,5 @@
 package dev.grapevine.membership;
+
 import java.util.Locale;
 
 /**

@@ -38,12 +38,10 @@ public final class Tags {
         Tags result = new Tags(tags);
         for (Map.Entry<String, String> tag : result.byKey.entrySet())
             if (!Wire.isValidUnicode(tag.getKey()) || !Wire.isValidUnicode(tag.getValue()))
-                throw new IllegalArgumentException(
-                        "tags must not contain an unpaired surrogate");
+                throw new IllegalArgumentException("tags must not contain an unpaired surrogate");
         if (result.byKey.containsKey("")) throw new IllegalArgumentException("tag key must not be empty");
         if (result.sizeBytes > MAX_BYTES)
-            throw new IllegalArgumentException(
-                    "tags take " + result.sizeBytes + " bytes, the limit is " + MAX_BYTES);
+            throw new IllegalArgumentException("tags take " + result.sizeBytes + " bytes, the limit is " + MAX_BYTES);
         return result;
     }
 

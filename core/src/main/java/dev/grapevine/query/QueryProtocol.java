@@ -180,10 +180,10 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
             throw new IllegalArgumentException(
                     "query timeout must be between 0 and 1 hour: " + start.timeoutNanos() / 1_000_000 + " ms");
         if (running.size() >= MAX_RUNNING)
-            throw new IllegalArgumentException(
-                    "too many running queries: the limit is " + MAX_RUNNING);
-        long timeoutNanos =
-                start.timeoutNanos() > 0 ? start.timeoutNanos() : defaultTimeoutNanos(context.liveMembers(), gossipNanos);
+            throw new IllegalArgumentException("too many running queries: the limit is " + MAX_RUNNING);
+        long timeoutNanos = start.timeoutNanos() > 0
+                ? start.timeoutNanos()
+                : defaultTimeoutNanos(context.liveMembers(), gossipNanos);
         Set<String> recipients = new LinkedHashSet<>();
         for (Member member : context.freshSnapshot().members())
             if (member.isLive() && matches(member, start.tags())) recipients.add(member.name());
@@ -206,7 +206,13 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         long remainingNanos = query.deadlineNanos - context.nowNanos();
         String self = context.self().name();
         Request request = new Request(
-                id, self, "", query.start.name(), (int) (remainingNanos / 1_000_000), query.start.tags(), query.start.payload());
+                id,
+                self,
+                "",
+                query.start.name(),
+                (int) (remainingNanos / 1_000_000),
+                query.start.tags(),
+                query.start.payload());
         boolean direct = query.round < DIRECT_ROUNDS;
         for (int sent = 0; sent < BURST && query.next.hasNext(); ) {
             String member = query.next.next();
@@ -248,7 +254,9 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         effects.add(new Effect.Complete<>(
                 query.command,
                 new Result(
-                        query.recipients.size(), List.copyOf(query.acknowledged), List.copyOf(query.responses.values()))));
+                        query.recipients.size(),
+                        List.copyOf(query.acknowledged),
+                        List.copyOf(query.responses.values()))));
     }
 
     // ---- incoming queries
@@ -258,7 +266,8 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         Key key = new Key(request.sender(), request.id());
         IncomingQuery query = incoming.get(key);
         if (query == null) {
-            query = new IncomingQuery(context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
+            query = new IncomingQuery(
+                    context.nowNanos() + Math.min(request.remainingMillis() * 1_000_000L, MAX_TIMEOUT_NANOS));
             incoming.put(key, query);
             timers.set(new Timer.Expire(key), query.deadlineNanos + 1_000_000_000L);
             if (incoming.size() > MAX_INCOMING)
@@ -276,13 +285,18 @@ public final class QueryProtocol implements Protocol<QueryMessage, QueryCommand>
         IncomingQuery query = incoming.get(key);
         if (query == null || context.nowNanos() > query.deadlineNanos)
             throw new IllegalArgumentException("response is too late: the query from " + key.sender() + " has expired");
-        if (query.response != null) throw new IllegalArgumentException("already responded to the query from " + key.sender());
+        if (query.response != null)
+            throw new IllegalArgumentException("already responded to the query from " + key.sender());
         query.response = payload;
         for (String returnPath : query.returnPaths) sendResponse(key, payload, returnPath, context, effects);
     }
 
     private void sendResponse(
-            Key key, byte @Nullable [] response, String returnPath, ProtocolContext context, List<Effect<QueryMessage>> effects) {
+            Key key,
+            byte @Nullable [] response,
+            String returnPath,
+            ProtocolContext context,
+            List<Effect<QueryMessage>> effects) {
         String self = context.self().name();
         Response reply =
                 new Response(key.id(), key.sender(), self, response != null, response == null ? new byte[0] : response);

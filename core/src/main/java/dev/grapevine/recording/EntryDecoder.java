@@ -39,7 +39,9 @@ public final class EntryDecoder {
         for (int i = 0; i < 8 && i < this.segment.limit(); i++) {
             if (this.segment.get(i) == (byte) (EntryEncoder.MAGIC >>> (56 - 8 * i))) continue;
             throw new RecordingException(
-                    i < 7 ? location + " is not a recording" : location + " has an unsupported recording format version");
+                    i < 7
+                            ? location + " is not a recording"
+                            : location + " has an unsupported recording format version");
         }
         offset = Math.min(8, this.segment.limit());
     }
@@ -67,8 +69,7 @@ public final class EntryDecoder {
             entry = entry(segment.slice(body, length));
         } catch (MalformedPacketException | IllegalArgumentException | ArithmeticException e) {
             throw new RecordingException(
-                    location + ": the record at byte " + offset + " is invalid: " + e.getMessage(),
-                    e);
+                    location + ": the record at byte " + offset + " is invalid: " + e.getMessage(), e);
         } catch (RecordingException e) {
             throw new RecordingException(location + ", byte " + offset + ": " + e.getMessage(), e);
         }

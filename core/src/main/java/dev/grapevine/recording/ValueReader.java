@@ -72,7 +72,8 @@ final class ValueReader {
             case ValueWriter.MAP -> map(from, type, raw, depth);
             case ValueWriter.ENUM -> constant(Wire.string(from, ValueWriter.MAX_NAME), raw);
             case ValueWriter.RECORD -> readRecord(from, raw, depth);
-            case ValueWriter.NAMED_RECORD -> readRecord(from, named(Wire.string(from, ValueWriter.MAX_NAME), raw), depth);
+            case ValueWriter.NAMED_RECORD ->
+                readRecord(from, named(Wire.string(from, ValueWriter.MAX_NAME), raw), depth);
             case ValueWriter.ADDRESS -> Wire.address(from);
             case ValueWriter.TAGS -> Tags.NONE.visitFields(Fields.reader(from));
             case ValueWriter.KEY_RING -> ring(from);
@@ -82,8 +83,8 @@ final class ValueReader {
         };
         if (value == null ? !raw.isPrimitive() : boxed(raw).isInstance(value)) return value;
         String kind = value == null ? "null" : value.getClass().getSimpleName();
-        throw new RecordingException(
-                "expected " + type.getTypeName() + " but found " + kind + ": recorded by another version of the program");
+        throw new RecordingException("expected " + type.getTypeName() + " but found " + kind
+                + ": recorded by another version of the program");
     }
 
     private static Object integer(long value, Class<?> expected) {
@@ -144,8 +145,9 @@ final class ValueReader {
             Constructor<?> canonical = type.getDeclaredConstructor(
                     Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new));
             canonical.setAccessible(true);
-            return canonical.newInstance(
-                    Arrays.stream(declared).map(candidate -> values.get(candidate.getName())).toArray());
+            return canonical.newInstance(Arrays.stream(declared)
+                    .map(candidate -> values.get(candidate.getName()))
+                    .toArray());
         } catch (InvocationTargetException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new RecordingException(
@@ -156,8 +158,8 @@ final class ValueReader {
     }
 
     private static RecordingException otherVersion(Class<?> type, String component) {
-        return new RecordingException("recorded by another version of the program: mismatch in "
-                + type.getSimpleName() + "." + component);
+        return new RecordingException(
+                "recorded by another version of the program: mismatch in " + type.getSimpleName() + "." + component);
     }
 
     private Class<?> named(String name, Class<?> expected) {

@@ -73,7 +73,8 @@ final class ValueWriter {
             case Character number -> tagged(INTEGER, to).signed(number);
             case Double number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
             case Float number -> tagged(FLOATING, to).i64(Double.doubleToLongBits(number));
-            case String text when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("string with an unpaired surrogate");
+            case String text
+            when !Wire.isValidUnicode(text) -> throw new UnsupportedValueException("string with an unpaired surrogate");
             case String text -> tagged(STRING, to).string(text, 0, EntryEncoder.MAX_BYTES);
             case byte[] bytes -> tagged(BYTES, to).bytes(bytes, EntryEncoder.MAX_BYTES);
             case Enum<?> constant -> tagged(ENUM, to).string(constant.name(), 0, MAX_NAME);
@@ -85,7 +86,8 @@ final class ValueWriter {
                 for (long fingerprint : ring.fingerprints()) to.i64(fingerprint);
             }
             case List<?> list -> list(list, to, depth);
-            case Set<?> set -> unordered(LIST, set, (element, into) -> write(element, Object.class, into, depth + 1), to);
+            case Set<?> set ->
+                unordered(LIST, set, (element, into) -> write(element, Object.class, into, depth + 1), to);
             case Map<?, ?> map -> map(map, to, depth);
             case Record record -> writeRecord(record, declared, to, depth);
             case Recordable recordable -> list(recordable.components(), to, depth);

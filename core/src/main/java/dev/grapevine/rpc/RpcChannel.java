@@ -73,7 +73,12 @@ final class RpcChannel {
     private long backoffUntilNanos;
 
     RpcChannel(
-            String self, Session session, String peer, Session peerSession, Address address, DeadlineHeap<TimerTask> timers) {
+            String self,
+            Session session,
+            String peer,
+            Session peerSession,
+            Address address,
+            DeadlineHeap<TimerTask> timers) {
         this.self = self;
         this.session = session;
         this.peer = peer;
@@ -123,7 +128,8 @@ final class RpcChannel {
             if (byStream && inFlightBytes > 0 && inFlightBytes + next.bytes > TCP_WINDOW_BYTES) break;
             RpcMessage message = message(next.sequence, next.body, byStream);
             if (!byStream
-                    && (message.sizeBytes() > context.maxDatagramBytes() || inFlightBytes + next.bytes > UDP_WINDOW_BYTES)) {
+                    && (message.sizeBytes() > context.maxDatagramBytes()
+                            || inFlightBytes + next.bytes > UDP_WINDOW_BYTES)) {
                 retransmitOverTcp();
                 continue;
             }

@@ -40,7 +40,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     /** An incoming request that the application has not responded to yet. */
     private record IncomingRequest(int bytes, long deadlineNanos) {}
 
-    private static final long MAX_QUEUED_BYTES = 64 << 20; // per peer's send queue, and for all pending incoming requests together
+    private static final long MAX_QUEUED_BYTES =
+            64 << 20; // per peer's send queue, and for all pending incoming requests together
     private static final byte[] RESPONSE_DROPPED =
             "response dropped: 128 MiB are already queued for the caller".getBytes(UTF_8);
     private static final int MAX_INCOMING = 4096;
@@ -67,7 +68,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
     @Override
     public void handle(Input<RpcMessage, RpcCommand> input, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         switch (input) {
-            case Input.CommandReceived(long id, RpcCommand.Request request) -> sendRequest(id, request, context, effects);
+            case Input.CommandReceived(long id, RpcCommand.Request request) ->
+                sendRequest(id, request, context, effects);
             case Input.CommandReceived(
                     long id,
                     RpcCommand.Respond(RequestReceived request, RpcStatus status, byte[] payload)) -> {
@@ -105,15 +107,16 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
 
     // ---- outgoing requests
 
-    private void sendRequest(long command, RpcCommand.Request request, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void sendRequest(
+            long command, RpcCommand.Request request, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         checkPayload("request", request.payload());
         checkHandler(request.handler());
         if (Wire.utf8Size(request.key()) > RpcMessage.MAX_KEY_BYTES)
             throw new IllegalArgumentException("key must be at most " + RpcMessage.MAX_KEY_BYTES + " bytes of UTF-8: "
                     + Wire.utf8Size(request.key()));
         if (request.timeoutNanos() <= 0 || request.timeoutNanos() > MAX_TIMEOUT_NANOS)
-            throw new IllegalArgumentException(
-                    "request timeout must be positive and at most 1 hour: " + request.timeoutNanos() / 1_000_000 + " ms");
+            throw new IllegalArgumentException("request timeout must be positive and at most 1 hour: "
+                    + request.timeoutNanos() / 1_000_000 + " ms");
         Member member = context.member(request.member());
         if (member == null) throw new IllegalArgumentException("unknown member: " + request.member());
         if (!member.isLive()) {
@@ -123,13 +126,14 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         boolean toSelf = member.name().equals(context.self().name());
         RpcChannel channel = toSelf ? null : channels.get(member.name());
         if (!toSelf && (channel == null || channel.peerSession.generation() < member.generation()))
-            channel = openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
+            channel =
+                    openChannel(member.name(), new Session(member.generation(), 0), member.address(), context, effects);
         if (channel != null && channel.queuedBytes + request.payload().length > MAX_QUEUED_BYTES)
-            throw new IllegalArgumentException(
-                    "send queue for " + channel.peer + " is full (64 MiB); retry later");
+            throw new IllegalArgumentException("send queue for " + channel.peer + " is full (64 MiB); retry later");
         long id = ++lastRequestId;
         long deadlineNanos = context.nowNanos() + request.timeoutNanos();
-        Alarm<TimerTask> timeout = new Alarm<>((laterContext, laterEffects) -> complete(id, RpcStatus.TIMED_OUT, NO_BYTES, laterEffects));
+        Alarm<TimerTask> timeout =
+                new Alarm<>((laterContext, laterEffects) -> complete(id, RpcStatus.TIMED_OUT, NO_BYTES, laterEffects));
         outgoing.put(id, new OutgoingRequest(command, member.name(), timeout));
         timers.set(timeout, deadlineNanos);
         int millis = (int) Math.max(1, request.timeoutNanos() / 1_000_000);
@@ -167,7 +171,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         effects.add(new Effect.Complete<>(ended.command(), new Result(status, payload)));
     }
 
-    private void failAll(RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void failAll(
+            RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         channel.dropExpired(true, context.nowNanos());
         for (Map.Entry<Long, OutgoingRequest> entry : List.copyOf(outgoing.entrySet()))
             if (entry.getValue().member().equals(channel.peer)) complete(entry.getKey(), status, NO_BYTES, effects);
@@ -184,7 +189,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         int bytes = request.payload().length;
         RpcStatus rejection = null;
         if (!handlers.contains(request.handler())) rejection = RpcStatus.NO_HANDLER;
-        else if (incoming.size() >= MAX_INCOMING || incomingBytes + bytes > MAX_QUEUED_BYTES) rejection = RpcStatus.BUSY;
+        else if (incoming.size() >= MAX_INCOMING || incomingBytes + bytes > MAX_QUEUED_BYTES)
+            rejection = RpcStatus.BUSY;
         long deadlineNanos = context.nowNanos() + request.timeoutMillis() * 1_000_000L;
         if (rejection != null) {
             if (channel == null) complete(key.id(), rejection, NO_BYTES, effects);
@@ -216,16 +222,20 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         IncomingRequest pending = incoming.remove(new Key(request.sender(), session, request.id()));
         if (pending != null) incomingBytes -= pending.bytes();
         if (context.nowNanos() >= request.deadlineNanos())
-            throw new IllegalArgumentException("response is too late: the request from " + request.sender() + " has timed out");
-        if (pending == null) throw new IllegalArgumentException("already responded to the request from " + request.sender());
+            throw new IllegalArgumentException(
+                    "response is too late: the request from " + request.sender() + " has timed out");
+        if (pending == null)
+            throw new IllegalArgumentException("already responded to the request from " + request.sender());
         if (request.session() == 0) {
             complete(request.id(), status, payload, effects);
             return;
         }
         RpcChannel channel = channels.get(request.sender());
         if (channel == null || !channel.peerSession.equals(session)) return; // the caller is gone
-        boolean fits = channel.queuedBytes + payload.length <= 2 * MAX_QUEUED_BYTES; // twice the limit, so that queued requests leave room for responses
-        Body.Response body = new Body.Response(request.id(), fits ? status : RpcStatus.FAILED, fits ? payload : RESPONSE_DROPPED);
+        boolean fits = channel.queuedBytes + payload.length
+                <= 2 * MAX_QUEUED_BYTES; // twice the limit, so that queued requests leave room for responses
+        Body.Response body =
+                new Body.Response(request.id(), fits ? status : RpcStatus.FAILED, fits ? payload : RESPONSE_DROPPED);
         enqueue(channel, body, fits ? payload.length : 0, pending.deadlineNanos(), context, effects);
     }
 
@@ -261,13 +271,15 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
         return channel;
     }
 
-    private void remove(RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void remove(
+            RpcChannel channel, RpcStatus status, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         failAll(channel, status, context, effects);
         channel.close();
         channels.remove(channel.peer);
     }
 
-    private void onMessage(Address from, RpcMessage message, ProtocolContext context, List<Effect<RpcMessage>> effects) {
+    private void onMessage(
+            Address from, RpcMessage message, ProtocolContext context, List<Effect<RpcMessage>> effects) {
         String peer = message.from();
         Session remoteSession = message.session();
         Member member = context.member(peer);
@@ -277,7 +289,8 @@ public final class RpcProtocol implements Protocol<RpcMessage, RpcCommand> {
                 : member.generation() > remoteSession.generation()) return;
         RpcChannel channel = channels.get(peer);
         if (channel != null && remoteSession.compareTo(channel.peerSession) < 0) return; // from an earlier session
-        if (channel == null || !channel.peerSession.matches(remoteSession)) channel = openChannel(peer, remoteSession, from, context, effects);
+        if (channel == null || !channel.peerSession.matches(remoteSession))
+            channel = openChannel(peer, remoteSession, from, context, effects);
         channel.peerSession = remoteSession;
         channel.address = from;
         if (!message.to().matches(channel.session)) { // tells the peer our new session

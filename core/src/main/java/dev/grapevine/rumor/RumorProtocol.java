@@ -7,12 +7,12 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
-import dev.grapevine.rumor.RumorMessage.Payloads;
-import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
-import dev.grapevine.rumor.RumorMessage.SourceRanges;
+import dev.grapevine.rumor.RumorMessage.Payload;
+import dev.grapevine.rumor.RumorMessage.Payloads;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
+import dev.grapevine.rumor.RumorMessage.SourceRanges;
 import dev.grapevine.wire.Encodable;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
@@ -80,9 +80,10 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     private final RandomGenerator random;
     private long self; // this process's source id
     private final LinkedHashMap<Long, Source> sources = new LinkedHashMap<>(); // least recently updated first
-    private final TreeSet<StoredRumor> oldestFirst = new TreeSet<>(Comparator.comparingLong(StoredRumor::publishedMillis)
-            .thenComparingLong(stored -> stored.copy().source())
-            .thenComparingLong(stored -> stored.copy().sequence()));
+    private final TreeSet<StoredRumor> oldestFirst =
+            new TreeSet<>(Comparator.comparingLong(StoredRumor::publishedMillis)
+                    .thenComparingLong(stored -> stored.copy().source())
+                    .thenComparingLong(stored -> stored.copy().sequence()));
     private Map<Long, RangeSet> requested = new HashMap<>(); // by source; only looked up
     private Map<Long, RangeSet> requestedBefore = new HashMap<>(); // the same for the previous interval
     private long requestedNanos;
@@ -145,7 +146,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     public List<SequenceRange> syncRanges() {
         List<SequenceRange> ranges = new ArrayList<>();
         for (Source source : sources.values())
-            for (Range range : source.storedRanges()) ranges.add(new SequenceRange(source.id, range.first(), range.last()));
+            for (Range range : source.storedRanges())
+                ranges.add(new SequenceRange(source.id, range.first(), range.last()));
         return ranges;
     }
 
@@ -158,7 +160,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
     @Override
     public long nextDeadlineNanos() {
         if (oldestFirst.isEmpty()) return nextRoundNanos;
-        return Math.min(nextRoundNanos, (oldestFirst.first().publishedMillis() + ttlMillis - suspendedMillis) * 1_000_000);
+        return Math.min(
+                nextRoundNanos, (oldestFirst.first().publishedMillis() + ttlMillis - suspendedMillis) * 1_000_000);
     }
 
     @Override
@@ -167,7 +170,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
         if (input instanceof Input.ClockJumped(long nanos) && nanos > 0) suspendedMillis += nanos / 1_000_000;
         begin(context, effects);
         switch (input) {
-            case Input.CommandReceived(long id, PublishRumor(byte[] payload)) -> publishLocal(id, payload, context.self());
+            case Input.CommandReceived(long id, PublishRumor(byte[] payload)) ->
+                publishLocal(id, payload, context.self());
             case Input.Received(Address from, Digest digest) -> {
                 if (digest.pull()) offer(from, digest);
                 if (digest.push()) request(from, digest.sources());
@@ -262,7 +266,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
                     "rumor payload is " + payload.length + " bytes, the limit is " + MAX_BYTES + " bytes");
         Payload copy = new Payload(self, lastSequence + 1, 0, 0, origin.name(), payload);
         if (!store(copy))
-            throw new IllegalArgumentException("rumor buffer is full: " + storedBytes + " bytes are still spreading; retry in a few seconds");
+            throw new IllegalArgumentException(
+                    "rumor buffer is full: " + storedBytes + " bytes are still spreading; retry in a few seconds");
         lastSequence++;
         effects.add(new Effect.Complete<>(id, id(copy)));
         publish(copy, origin.address());
@@ -418,7 +423,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
 
     private void request(Address from, List<SourceRanges> offered) {
         long sinceNanos = nowNanos - requestedNanos;
-        if (sinceNanos >= settings.intervalNanos()) { // missing rumors may be requested again after one to two intervals
+        if (sinceNanos
+                >= settings.intervalNanos()) { // missing rumors may be requested again after one to two intervals
             requestedBefore = sinceNanos < 2 * settings.intervalNanos() ? requested : new HashMap<>();
             requested = new HashMap<>();
             requestedNanos = nowNanos;
@@ -451,7 +457,8 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
                 for (StoredRumor stored :
                         source.rumors.subMap(range.first(), range.last() + 1).values()) {
                     if (bytes >= budgetBytes + datagramBytes) return copies;
-                    copies.add(stored.copy.withAgeAndHops(Math.max(0, nowMillis() - stored.publishedMillis), stored.copy.hops()));
+                    copies.add(stored.copy.withAgeAndHops(
+                            Math.max(0, nowMillis() - stored.publishedMillis), stored.copy.hops()));
                     bytes += copies.getLast().sizeBytes();
                 }
         }

@@ -12,8 +12,7 @@ import dev.grapevine.core.GossipMode;
  */
 public record RumorSettings(long intervalNanos, int fanout, GossipMode mode, boolean continuous) {
     public RumorSettings {
-        if (intervalNanos <= 0)
-            throw new IllegalArgumentException("intervalNanos must be positive: " + intervalNanos);
+        if (intervalNanos <= 0) throw new IllegalArgumentException("intervalNanos must be positive: " + intervalNanos);
         if (fanout < 1 || fanout > 32) throw new IllegalArgumentException("fanout must be in 1..32: " + fanout);
     }
 }

@@ -66,7 +66,8 @@ public final class FrameDecoder {
         int length = ByteBuffer.wrap(buffer).getInt(start);
         if (length <= 0 || length > maxBytes) throw new MalformedPacketException(Reason.TOO_LARGE, 0);
         if (size < HEADER_BYTES + length) return null;
-        ByteBuffer packet = ByteBuffer.wrap(buffer, start + HEADER_BYTES, length).slice();
+        ByteBuffer packet =
+                ByteBuffer.wrap(buffer, start + HEADER_BYTES, length).slice();
         start += HEADER_BYTES + length;
         return packet;
     }

@@ -49,7 +49,8 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
         @Override
         public Message visitFields(Fields f) {
             ProtocolRange prototype = new ProtocolRange(0, new SequenceRange(0, 0, 0));
-            return new Message(f.flag(isRequest), f.list(ranges, Integer.MAX_VALUE, 11, prototype, ProtocolRange::visitFields));
+            return new Message(
+                    f.flag(isRequest), f.list(ranges, Integer.MAX_VALUE, 11, prototype, ProtocolRange::visitFields));
         }
     }
 
@@ -88,13 +89,15 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
     public void handle(Input<Message, Await> input, ProtocolContext context, List<Effect<Message>> effects) {
         switch (input) {
             case Input.CommandReceived<Message, Await>(long id, Await(long timeoutNanos)) -> {
-                if (waits.size() >= MAX_WAITS) throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
+                if (waits.size() >= MAX_WAITS)
+                    throw new IllegalArgumentException("too many pending initial syncs: the limit is " + MAX_WAITS);
                 long deadlineNanos = context.nowNanos() + Math.clamp(timeoutNanos, 0, Long.MAX_VALUE / 4);
                 waits.add(new Wait(id, deadlineNanos, new LinkedHashMap<>()));
                 polledNanos = Long.MIN_VALUE / 2; // this caller needs fresh responses
             }
             case Input.Received<Message, Await>(Address from, Message message) -> {
-                if (message.isRequest()) effects.add(new Effect.Send<>(from, new Message(false, localRanges.get()), true));
+                if (message.isRequest())
+                    effects.add(new Effect.Send<>(from, new Message(false, localRanges.get()), true));
                 else for (Wait wait : waits) onResponse(wait, from, message.ranges());
             }
             case Input.MembershipChanged<Message, Await>(
@@ -116,7 +119,8 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
         requiredResponses = Math.min(REQUIRED_RESPONSES, context.liveMembers() - 1);
         Set<Address> targets = new LinkedHashSet<>();
         for (Wait wait : waits) targets.addAll(wait.missing.keySet());
-        for (Address peer : context.samplePeers(2 * REQUIRED_RESPONSES)) if (targets.size() < requiredResponses) targets.add(peer);
+        for (Address peer : context.samplePeers(2 * REQUIRED_RESPONSES))
+            if (targets.size() < requiredResponses) targets.add(peer);
         for (Address peer : targets) effects.add(new Effect.Send<>(peer, new Message(true, List.of()), true));
     }
 
@@ -139,7 +143,8 @@ public final class InitialSync implements Protocol<InitialSync.Message, InitialS
             missing += ranges.size();
         }
         int others = context.liveMembers() - 1;
-        boolean enoughResponses = others == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
+        boolean enoughResponses =
+                others == 0 ? !context.isJoining() : requiredResponses > 0 && wait.missing.size() >= requiredResponses;
         if (enoughResponses && missing == 0) {
             effects.add(new Effect.Complete<>(wait.id));
             return true;

@@ -56,7 +56,8 @@ public final class NodeMachine implements Machine {
     private static final long MIN_KNOWN_PEERS_NANOS = 1_000_000_000L; // the interval doubles each time
     private static final long MAX_KNOWN_PEERS_NANOS = 64_000_000_000L;
     private static final int MAX_KNOWN_PEERS = 256;
-    private static final long SNAPSHOT_NANOS_PER_MEMBER = 500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
+    private static final long SNAPSHOT_NANOS_PER_MEMBER =
+            500_000; // a snapshot of 1,000 members is rebuilt at most twice a second
     private static final int MESSAGE_HEADER_BYTES = 8; // type and length of a message, with some slack
     private static final int MAX_MESSAGES = 4096; // per TCP packet
     private static final int MAX_RETAINED_EFFECTS = 256;
@@ -69,7 +70,8 @@ public final class NodeMachine implements Machine {
     private final PacketWriter writer;
     private final NodeStreams streams;
     private final UnaryOperator<Member> interner;
-    private final RandomGenerator samplingRandom; // separate, so that protocols do not disturb membership's random sequence
+    private final RandomGenerator
+            samplingRandom; // separate, so that protocols do not disturb membership's random sequence
     private ArrayList<Membership.Effect> membershipEffects = new ArrayList<>();
     private final List<TypedMessage> decoded = new ArrayList<>();
     private final Context context = new Context();
@@ -207,7 +209,8 @@ public final class NodeMachine implements Machine {
     private void command(long id, Command command) {
         try {
             Member conflicting = membership.conflictingMember();
-            if (conflicting != null && needsCluster(command)) throw new IllegalStateException(nameConflictMessage(conflicting));
+            if (conflicting != null && needsCluster(command))
+                throw new IllegalStateException(nameConflictMessage(conflicting));
             if (membership.hasPartialView() && needsFullView(command))
                 throw new IllegalArgumentException("not supported with a partial view: "
                         + command.getClass().getSimpleName());
@@ -436,8 +439,8 @@ public final class NodeMachine implements Machine {
 
         @Override
         public MemberSnapshot snapshot() {
-            long maxAgeNanos =
-                    Math.max(settings.rumors().intervalNanos() / 2, membership.liveMembers() * SNAPSHOT_NANOS_PER_MEMBER);
+            long maxAgeNanos = Math.max(
+                    settings.rumors().intervalNanos() / 2, membership.liveMembers() * SNAPSHOT_NANOS_PER_MEMBER);
             return snapshotVersion >= 0 && nowNanos - snapshotNanos < maxAgeNanos ? snapshot : freshSnapshot();
         }
 

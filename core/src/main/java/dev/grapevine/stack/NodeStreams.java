@@ -35,7 +35,8 @@ final class NodeStreams {
     private static final int MAX_UNAUTHENTICATED_PACKET = 64; // a member's first packet has no messages
     private static final long AUTHENTICATION_TIMEOUT_NANOS = 3_000_000_000L;
     private static final long IDLE_TIMEOUT_NANOS = 15_000_000_000L;
-    private static final long PROTOCOL_IDLE_TIMEOUT_NANOS = 5_000_000_000L; // shorter than the receiver's, so that the sender closes first and loses nothing
+    private static final long PROTOCOL_IDLE_TIMEOUT_NANOS =
+            5_000_000_000L; // shorter than the receiver's, so that the sender closes first and loses nothing
 
     /** Handles what arrives on streams. */
     interface Receiver {
@@ -160,7 +161,8 @@ final class NodeStreams {
     private void start(Stream stream) {
         stream.connected = true;
         write(stream); // an empty first packet authenticates the sender cheaply
-        TypedMessage sender = stream.isProtocolStream && self != null ? TypedMessage.of(new Message.MemberRecord(self)) : null;
+        TypedMessage sender =
+                stream.isProtocolStream && self != null ? TypedMessage.of(new Message.MemberRecord(self)) : null;
         for (TypedMessage typed : stream.queued) {
             if (sender == null) write(stream, typed);
             else write(stream, sender, typed);
@@ -189,7 +191,8 @@ final class NodeStreams {
         streams.put(id, stream);
         unauthenticated.add(id);
         idle.set(id, nowNanos + AUTHENTICATION_TIMEOUT_NANOS);
-        if (unauthenticated.size() > MAX_UNAUTHENTICATED) finish(unauthenticated.iterator().next());
+        if (unauthenticated.size() > MAX_UNAUTHENTICATED)
+            finish(unauthenticated.iterator().next());
         if (envelope.isEncrypted()) effects.add(new Effect.WriteStream(id, session.hello()));
     }
 
@@ -253,7 +256,8 @@ final class NodeStreams {
 
     /** Writes messages as one packet. */
     private void write(Stream stream, TypedMessage... messages) {
-        for (TypedMessage typed : messages) writer.count(typed.type(), typed.message().sizeBytes());
+        for (TypedMessage typed : messages)
+            writer.count(typed.type(), typed.message().sizeBytes());
         effects.add(new Effect.WriteStream(stream.id, stream.session.encodeFrame(effects, messages)));
     }
 

@@ -156,13 +156,13 @@ final class PeerSessions {
         try {
             Binding binding = envelope.binding(packet);
             ByteBuffer body = decrypt(binding, packet);
-            Handshake handshake =
-                    envelope.hasHandshake(packet) ? Handshake.decode(body, envelope.isEncrypted()) : null;
+            Handshake handshake = envelope.hasHandshake(packet) ? Handshake.decode(body, envelope.isEncrypted()) : null;
             // A packet that is not fresh may be a replay, so only its handshake is processed.
             boolean fresh = binding != Binding.UNBOUND && isFresh(from, handshake);
             if (handshake != null) onHandshake(from, handshake, !fresh);
             boolean wantsEcho = handshake != null && handshake.cookie() != 0;
-            if (!fresh && !wantsEcho && binding != Binding.UNBOUND && mayReply()) replyWithHandshake(from, cookie(from, nowNanos));
+            if (!fresh && !wantsEcho && binding != Binding.UNBOUND && mayReply())
+                replyWithHandshake(from, cookie(from, nowNanos));
             return fresh && (handshake == null || body.hasRemaining()) ? body : null;
         } catch (MalformedPacketException e) {
             onBadPacket(e.reason(), from);
@@ -178,8 +178,7 @@ final class PeerSessions {
     private boolean isFresh(Address from, @Nullable Handshake handshake) {
         if (!envelope.isEncrypted()) return true;
         boolean fresh = nowNanos - window.freshNanos(senderSalt) < idleTimeoutNanos
-                || handshake != null
-                        && (pending.containsKey(handshake.echo()) || isCookie(from, handshake.echo()));
+                || handshake != null && (pending.containsKey(handshake.echo()) || isCookie(from, handshake.echo()));
         if (fresh) window.markFresh(senderSalt, nowNanos);
         return fresh;
     }
@@ -208,7 +207,8 @@ final class PeerSessions {
         // Decryption failures are routine: a member that has not noticed a restart causes them too.
         if (!isConfigMismatch(reason) && reason != Reason.UNKNOWN_VERSION || reason == Reason.DECRYPTION_FAILED) return;
         if (reported[index] > 0 && nowNanos - reportedNanos[index] < REPORT_NANOS) return;
-        effects.add(new Effect.Publish(new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reported[index])));
+        effects.add(
+                new Effect.Publish(new NodeEvent.PacketsRejected(from, reason, badCounts[index] - reported[index])));
         reported[index] = badCounts[index];
         reportedNanos[index] = nowNanos;
     }
@@ -283,8 +283,7 @@ final class PeerSessions {
 
     private void learn(Address address, Handshake handshake) {
         if (envelope.isEncrypted())
-            peers.put(
-                    address, new Peer(handshake.identity(), handshake.generation(), handshake.keyIds()));
+            peers.put(address, new Peer(handshake.identity(), handshake.generation(), handshake.keyIds()));
     }
 
     private void replyWithHandshake(Address sender, long cookie) {
@@ -310,7 +309,8 @@ final class PeerSessions {
 
     /** Marks an address as validated: it echoed a value that only it had received. */
     void markValidated(Address address) {
-        if (validated.length < MAX_VALIDATED && validated.length < 4 * members) validated = new int[2 * validated.length];
+        if (validated.length < MAX_VALIDATED && validated.length < 4 * members)
+            validated = new int[2 * validated.length];
         long hash = hash(address);
         validated[(int) hash & validated.length - 1] = fingerprint(hash);
         if (address.equals(sender)) senderValidated = true;
@@ -403,7 +403,8 @@ final class PeerSessions {
         finishAndSend(to, packet, binding, handshake != null, binding == Binding.REPLY ? senderSalt : 0, keyId);
     }
 
-    private void finishAndSend(Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
+    private void finishAndSend(
+            Address to, ByteBuffer packet, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         envelope.finishPacket(packet, 0, binding, hasHandshake, boundTo, keyId);
         effects.add(new Effect.SendDatagram(to, packet.flip()));
     }

@@ -39,7 +39,6 @@ import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -70,7 +69,7 @@ final class ProtocolDispatcher {
     /** Passes inputs to one protocol, performs its effects, and caches its digest and deadline. */
     private final class Runner<M extends Encodable, C> {
         final String name;
-final int number; // of the protocol on the wire
+        final int number; // of the protocol on the wire
         final Function<ByteBuffer, M> decoder; // decodes one message that fills the buffer
         final Protocol<M, C> protocol;
         private final Class<M> messages;
@@ -79,13 +78,15 @@ final int number; // of the protocol on the wire
         long nextDeadlineNanos;
         int digest;
 
-        Runner(String name, int number,
+        Runner(
+                String name,
+                int number,
                 Class<M> messages,
                 Class<C> commands,
                 Function<ByteBuffer, M> decoder,
                 Protocol<M, C> protocol) {
             this.name = name;
-this.number = number;
+            this.number = number;
             this.messages = messages;
             this.commands = commands;
             this.decoder = decoder;
@@ -114,7 +115,8 @@ this.number = number;
                         if (!node.send(number, to, message, byStream)) dispatch(new Input.StreamFailed<>(to), node);
                     }
                     case Effect.Broadcast<M>(M message) ->
-                        broadcast.dispatch(new Input.CommandReceived<>(0, new TreeBroadcast.Broadcast(number, message)), node);
+                        broadcast.dispatch(
+                                new Input.CommandReceived<>(0, new TreeBroadcast.Broadcast(number, message)), node);
                     case Effect.NewGeneration<M>() -> node.newGeneration();
                     case Effect.Publish<M>(Event event) -> node.publish(event);
                     case Effect.Complete<M>(long id, Object result) -> node.complete(id, result);
@@ -159,7 +161,8 @@ this.number = number;
                 settings.membership().partialView());
         long period = settings.rumors().intervalNanos();
         // Probes already reveal differences, so the heartbeat is only a fallback.
-        StateSettings stateSettings = new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond());
+        StateSettings stateSettings =
+                new StateSettings(period, Math.max(HEARTBEAT_NANOS, period), protocols.stateBytesPerSecond());
         RumorProtocol rumors = new RumorProtocol(settings.rumors(), protocols.historyNanos(), random.split());
         Aggregator aggregates = new Aggregator(random.split());
         QueryProtocol queries = new QueryProtocol(gossipNanos, random.split());
@@ -167,29 +170,50 @@ this.number = number;
         StateReplica state = new StateReplica(settings.name(), settings.generation(), stateSettings, random.split());
         if (protocols.persistState()) state.enablePersistence();
         InitialSync initialSync = new InitialSync(this::syncRanges, this::contains);
-        topics = new Runner<>("topic", 40,
+        topics = new Runner<>(
+                "topic",
+                40,
                 TopicMessage.class,
                 TopicCommand.class,
                 TopicMessage::decode,
                 new TopicProtocol(settings.name(), settings.generation(), topicSettings));
         this.state = new Runner<>("state", 33, StateMessage.class, StateCommand.class, StateMessage::decode, state);
-        coordinates =
-                new Runner<>("coordinate", 43, CoordinateMessage.class, CoordinateCommand.class, CoordinateMessage::decode, coordinateProtocol);
-        broadcast = new Runner<>("broadcast", TreeBroadcast.NUMBER,
+        coordinates = new Runner<>(
+                "coordinate",
+                43,
+                CoordinateMessage.class,
+                CoordinateCommand.class,
+                CoordinateMessage::decode,
+                coordinateProtocol);
+        broadcast = new Runner<>(
+                "broadcast",
+                TreeBroadcast.NUMBER,
                 TreeBroadcast.Message.class,
                 TreeBroadcast.Broadcast.class,
                 body -> TreeBroadcast.Message.decode(body, this::decode),
                 new TreeBroadcast(protocols.stateBytesPerSecond(), settings.keys() == null));
         runners = new Runner<?, ?>[] {
             new Runner<>("rumor", 32, RumorMessage.class, PublishRumor.class, RumorMessage::decode, rumors),
-            new Runner<>("aggregate", 36, AggregateMessage.class, AggregateCommand.class, AggregateMessage::decode, aggregates),
+            new Runner<>(
+                    "aggregate",
+                    36,
+                    AggregateMessage.class,
+                    AggregateCommand.class,
+                    AggregateMessage::decode,
+                    aggregates),
             topics,
             new Runner<>("query", 42, QueryMessage.class, QueryCommand.class, QueryMessage::decode, queries),
             coordinates,
             new Runner<>("rpc", 45, RpcMessage.class, RpcCommand.class, RpcMessage::decode, new RpcProtocol()),
             this.state,
             broadcast,
-            new Runner<>("initial_sync", 47, InitialSync.Message.class, InitialSync.Await.class, InitialSync.Message::decode, initialSync)
+            new Runner<>(
+                    "initial_sync",
+                    47,
+                    InitialSync.Message.class,
+                    InitialSync.Await.class,
+                    InitialSync.Message::decode,
+                    initialSync)
         };
         for (Runner<?, ?> runner : runners) byNumber[runner.number - FIRST_NUMBER] = runner;
     }
@@ -221,7 +245,8 @@ this.number = number;
     private List<InitialSync.ProtocolRange> syncRanges() {
         List<InitialSync.ProtocolRange> ranges = new ArrayList<>();
         for (Runner<?, ?> runner : runners)
-            for (SequenceRange range : runner.protocol.syncRanges()) ranges.add(new InitialSync.ProtocolRange(runner.number, range));
+            for (SequenceRange range : runner.protocol.syncRanges())
+                ranges.add(new InitialSync.ProtocolRange(runner.number, range));
         return ranges;
     }
 
@@ -274,7 +299,8 @@ this.number = number;
         // Joins are by far the most frequent change, and only these two protocols need them immediately.
         boolean isJoin = event instanceof MembershipEvent.MemberChanged change && change.before() == null;
         for (Runner<?, ?> runner : runners)
-            if (!isJoin || runner == topics || runner == state) runner.dispatch(new Input.MembershipChanged<>(event), node);
+            if (!isJoin || runner == topics || runner == state)
+                runner.dispatch(new Input.MembershipChanged<>(event), node);
     }
 
     void onDigestMismatch(Address peer, NodeContext node) {

@@ -69,7 +69,8 @@ public final class StreamSession {
         ByteBuffer frame = effects.buffer(FrameDecoder.HEADER_BYTES + length);
         envelope.beginPacket(frame.position(FrameDecoder.HEADER_BYTES));
         for (TypedMessage message : messages) message.put(frame);
-        envelope.finishPacket(frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, bindingOf(sent++, isInitiator), keyId);
+        envelope.finishPacket(
+                frame, FrameDecoder.HEADER_BYTES, Binding.STREAM, false, bindingOf(sent++, isInitiator), keyId);
         if (isInitiator && sent == 1) mixInNonce(frame, FrameDecoder.HEADER_BYTES);
         return frame.putInt(0, frame.position() - FrameDecoder.HEADER_BYTES).flip();
     }

@@ -48,7 +48,8 @@ final class ChangePublisher {
     }
 
     private void publish(Changed change) {
-        if (!change.key().isShared() && isSame(change.before(), change.after())) return; // rewritten unchanged after a restart
+        if (!change.key().isShared() && isSame(change.before(), change.after()))
+            return; // rewritten unchanged after a restart
         replica.publish(change);
     }
 

@@ -46,7 +46,8 @@ public final class CounterState {
         static NodeTotals of(@Nullable Entry entry) {
             NodeTotals merged = new NodeTotals();
             if (entry != null)
-                for (Sibling each : entry.siblings()) merged.join(read(each.value().bytes()));
+                for (Sibling each : entry.siblings())
+                    merged.join(read(each.value().bytes()));
             return merged;
         }
 
@@ -57,7 +58,8 @@ public final class CounterState {
                 ByteBuffer from = ByteBuffer.wrap(bytes);
                 totals.foldedUpTo = Wire.varint(from, Origin.MAX_GENERATION);
                 totals.folded = sum(from);
-                while (from.hasRemaining()) totals.byGeneration.put(Wire.varint(from, Origin.MAX_GENERATION), sum(from));
+                while (from.hasRemaining())
+                    totals.byGeneration.put(Wire.varint(from, Origin.MAX_GENERATION), sum(from));
                 return totals;
             } catch (MalformedPacketException e) {
                 return new NodeTotals();

@@ -19,7 +19,8 @@ final class DeltaExchange {
 
     private final StateReplica replica;
     private final StateStore store;
-    private final LinkedHashMap<Address, PendingRequest> pending = new LinkedHashMap<>(); // peers waiting for our budget
+    private final LinkedHashMap<Address, PendingRequest> pending =
+            new LinkedHashMap<>(); // peers waiting for our budget
     private long incompleteNanos; // when the last truncated delta arrived, 0 for never
     private boolean overCapacity;
 
@@ -63,7 +64,8 @@ final class DeltaExchange {
             long peerVersion = request.getValue();
             if (log == null || log.clock <= peerVersion && !log.hasBeyond()) continue;
             if (peerVersion < log.collected) { // tells the peer that it missed collected tombstones
-                replica.send(to, new Delta(List.of(Segment.collectedNotice(log.origin, peerVersion, log.collected)), false));
+                replica.send(
+                        to, new Delta(List.of(Segment.collectedNotice(log.origin, peerVersion, log.collected)), false));
                 return;
             }
             backlog.add(new Backlog(log, Math.min(peerVersion, log.clock)));
@@ -129,7 +131,8 @@ final class DeltaExchange {
         while (!pending.isEmpty() && !isBudgetLow()) {
             Map.Entry<Address, PendingRequest> first = pending.pollFirstEntry();
             PendingRequest request = first.getValue();
-            if (request.untilNanos() >= replica.nowNanos || pending.isEmpty()) serve(first.getKey(), request.requests());
+            if (request.untilNanos() >= replica.nowNanos || pending.isEmpty())
+                serve(first.getKey(), request.requests());
         }
     }
 

@@ -52,8 +52,12 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         // Node state has exactly one origin, its owner's. A shared entry has only shared origins.
         for (int i = 0; i < vector.size() && f.isReading(); i++)
             f.check(vector.origin(i).node().equals(key.owner()) && (key.isShared() || vector.size() == 1));
-        List<Sibling> visited =
-                f.list(siblings, Integer.MAX_VALUE, 4, Sibling.PROTOTYPE, (sibling, fields) -> sibling.visitFields(f, key, vector));
+        List<Sibling> visited = f.list(
+                siblings,
+                Integer.MAX_VALUE,
+                4,
+                Sibling.PROTOTYPE,
+                (sibling, fields) -> sibling.visitFields(f, key, vector));
         if (!f.isReading()) return this;
         for (int i = 1; i < visited.size(); i++) f.check(visited.get(i - 1).compareTo(visited.get(i)) < 0);
         return new Entry(vector, List.copyOf(visited));
@@ -102,7 +106,9 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         filled.replaceAll(sibling -> {
             ContentId id = sibling.value().isPresent() ? null : sibling.value().id();
             Value value = id == null ? null : known.apply(id);
-            return value == null ? sibling : new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value);
+            return value == null
+                    ? sibling
+                    : new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value);
         });
         return new Entry(context, List.copyOf(filled));
     }
@@ -166,9 +172,11 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
      */
     Entry merge(Entry other, Seen seen) {
         List<Sibling> merged = new ArrayList<>(siblings.size() + other.siblings.size());
-        for (Sibling sibling : siblings) if (other.has(sibling) || !sibling.isCoveredBy(other.context)) merged.add(sibling);
+        for (Sibling sibling : siblings)
+            if (other.has(sibling) || !sibling.isCoveredBy(other.context)) merged.add(sibling);
         for (Sibling sibling : other.siblings)
-            if (!has(sibling) && !sibling.isCoveredBy(context) && !seen.covers(sibling.origin(), sibling.version())) insert(merged, sibling);
+            if (!has(sibling) && !sibling.isCoveredBy(context) && !seen.covers(sibling.origin(), sibling.version()))
+                insert(merged, sibling);
         VersionVector joined = context.join(other.context);
         if (joined.equals(context) && merged.equals(siblings)) return this;
         if (joined.equals(other.context) && merged.equals(other.siblings)) return other; // share the equal object
@@ -182,7 +190,8 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     Entry without(Entry remote, VersionVector cut) {
         List<Sibling> remaining = new ArrayList<>(siblings.size());
         for (Sibling sibling : siblings)
-            if (remote.has(sibling) || !sibling.isCoveredBy(cut) && !sibling.isCoveredBy(remote.context)) remaining.add(sibling);
+            if (remote.has(sibling) || !sibling.isCoveredBy(cut) && !sibling.isCoveredBy(remote.context))
+                remaining.add(sibling);
         return remaining.size() == siblings.size() ? this : new Entry(context, List.copyOf(remaining));
     }
 

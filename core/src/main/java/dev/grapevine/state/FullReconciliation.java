@@ -136,7 +136,8 @@ final class FullReconciliation {
 
     /** Starts a session with this peer, unless one is running or the backoff has not elapsed. */
     void start(Address peer) {
-        if (initiated != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0) return;
+        if (initiated != null || replica.nowNanos < notBeforeNanos || replica.budget.available(replica.nowNanos) <= 0)
+            return;
         index(Integer.MAX_VALUE);
         initiated = new InitiatorSession(peer);
 
@@ -234,7 +235,8 @@ final class FullReconciliation {
 
     private void conclude(InitiatorSession session, VersionVector seen, Finished finished) {
         session.received.forEach((key, remote) -> {
-            if (remote.equals(Entry.ABSENT) ? !isOwnNodeState(key) : isAccepted(key, remote)) store.reset(key, remote, seen);
+            if (remote.equals(Entry.ABSENT) ? !isOwnNodeState(key) : isAccepted(key, remote))
+                store.reset(key, remote, seen);
         });
         for (StateKey key : session.localOnly)
             if (!session.received.containsKey(key) && !isOwnNodeState(key)) store.reset(key, Entry.ABSENT, seen);
@@ -258,7 +260,10 @@ final class FullReconciliation {
     // ---- responder ----
 
     private void onSessionStarted(Address peer, int exchange) {
-        responding.values().removeIf(session -> replica.nowNanos - session.sinceNanos > 8 * timeoutNanos && !session.responsePending);
+        responding
+                .values()
+                .removeIf(session ->
+                        replica.nowNanos - session.sinceNanos > 8 * timeoutNanos && !session.responsePending);
         SessionKey sessionKey = new SessionKey(peer, exchange);
         ResponderSession before = responding.get(sessionKey);
         // The message may be a duplicate. The peer may use either response, so track changes since the first.
@@ -307,7 +312,8 @@ final class FullReconciliation {
                 session.responsePending = false;
                 VersionVector collected = store.logs.vector(session.referenced, log -> log.collected);
                 VersionVector ages = store.logs.ages(replica.nowNanos);
-                replica.send(peer, new Finished(exchange, session.sentCount, session.lacking, seen, collected, ages), true);
+                replica.send(
+                        peer, new Finished(exchange, session.sentCount, session.lacking, seen, collected, ages), true);
             }
         }
     }
@@ -366,6 +372,9 @@ final class FullReconciliation {
     }
 
     private List<StateKey> keys(long[] entryIds) {
-        return Arrays.stream(entryIds).mapToObj(ids::get).filter(Objects::nonNull).toList();
+        return Arrays.stream(entryIds)
+                .mapToObj(ids::get)
+                .filter(Objects::nonNull)
+                .toList();
     }
 }

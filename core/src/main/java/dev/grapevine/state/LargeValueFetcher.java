@@ -4,8 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.state.StateMessage.Transfer;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.transfer.ContentTransfer;
+import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -135,7 +135,8 @@ final class LargeValueFetcher implements ContentTransfer.Owner {
         if (transfers.nextDeadlineNanos() <= replica.nowNanos) transfers.tick(replica.nowNanos);
         perform();
         long available = replica.budget.available(replica.nowNanos);
-        if (transfers.hasUploads() && available > 0 && !replica.deltas.hasPending()) transfers.serve(available, replica.nowNanos);
+        if (transfers.hasUploads() && available > 0 && !replica.deltas.hasPending())
+            transfers.serve(available, replica.nowNanos);
         perform();
         if (transfers.hasUploads() && replica.budget.available(replica.nowNanos) <= 0) replica.scheduleServe();
     }

@@ -66,8 +66,9 @@ final class LiveView {
             while (before < earlier.size() && earlier.members.get(before).name().compareTo(member.name()) < 0) before++;
             if (before == earlier.size()) break;
             Member previous = earlier.members.get(before);
-            if (previous.name().equals(member.name()) && previous.generation() == member.generation() && bits.get(before))
-                remapped.set(i);
+            if (previous.name().equals(member.name())
+                    && previous.generation() == member.generation()
+                    && bits.get(before)) remapped.set(i);
         }
         return remapped;
     }

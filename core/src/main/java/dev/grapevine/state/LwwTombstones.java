@@ -32,7 +32,8 @@ final class LwwTombstones {
         if (!since.isEmpty()) since.remove(key);
         if (after.isTombstone() || after.hasValue()) return;
         since.put(key, replica.nowNanos);
-        if (since.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES)) setTimer();
+        if (since.size() > MAX_TOMBSTONES || !replica.timers.isSet(StateReplica.Timer.EXPIRE_LWW_TOMBSTONES))
+            setTimer();
     }
 
     /**
@@ -56,7 +57,8 @@ final class LwwTombstones {
         long oldest = Math.max(since.values().iterator().next(), allLiveSinceNanos);
         long soon = replica.nowNanos + replica.settings.intervalNanos();
         replica.timers.set(
-                StateReplica.Timer.EXPIRE_LWW_TOMBSTONES, since.size() > MAX_TOMBSTONES ? soon : Math.max(soon, oldest + graceNanos));
+                StateReplica.Timer.EXPIRE_LWW_TOMBSTONES,
+                since.size() > MAX_TOMBSTONES ? soon : Math.max(soon, oldest + graceNanos));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */

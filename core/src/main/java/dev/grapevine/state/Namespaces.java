@@ -49,8 +49,8 @@ public final class Namespaces {
         if (name.isEmpty()) throw new IllegalArgumentException("collection name must not be empty");
         int bytes = Wire.utf8Size(name);
         if (bytes >= StateKey.MAX_NAMESPACE_BYTES)
-            throw new IllegalArgumentException("collection name is " + bytes
-                    + " bytes of UTF-8, the limit is " + (StateKey.MAX_NAMESPACE_BYTES - 1));
+            throw new IllegalArgumentException("collection name is " + bytes + " bytes of UTF-8, the limit is "
+                    + (StateKey.MAX_NAMESPACE_BYTES - 1));
         return name;
     }
 }

@@ -42,7 +42,8 @@ public final class Origin implements Comparable<Origin>, Recordable {
     public Origin(String node, long generation, boolean shared) {
         int bytes = Wire.utf8Size(node);
         if (bytes == 0 || bytes > MAX_NODE_BYTES)
-            throw new IllegalArgumentException("node name must be 1 to " + MAX_NODE_BYTES + " bytes of UTF-8: " + bytes);
+            throw new IllegalArgumentException(
+                    "node name must be 1 to " + MAX_NODE_BYTES + " bytes of UTF-8: " + bytes);
         if (generation < 0 || generation > MAX_GENERATION)
             throw new IllegalArgumentException("generation must be in 0.." + MAX_GENERATION + ": " + generation);
         hash = Hash.join(Hash.of(node), generation << 1 | (shared ? 1 : 0));

@@ -25,7 +25,8 @@ final class OriginLog {
     private final TreeMap<Long, StateKey> slots = new TreeMap<>();
     private final List<Map.Entry<StateKey, Entry>> restored = new ArrayList<>(); // loaded from disk; indexed lazily
     // Most logs never need these two maps.
-    private NavigableMap<StateKey, Long> held = Collections.emptyNavigableMap(); // see hold; the value of complete at that time
+    private NavigableMap<StateKey, Long> held =
+            Collections.emptyNavigableMap(); // see hold; the value of complete at that time
     private NavigableMap<Long, Long> ahead = Collections.emptyNavigableMap(); // ranges that arrived out of order
     private long beyond; // XOR of hashes of the slots above the clock
     long hashedTerm; // this log's current term in the store's hash

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * then archived: only its progress is kept, to recognize stale copies that a member brings back after a long outage.
  */
 final class OriginLogRegistry {
-    private static final long ARCHIVE_DELAY_NANOS = 60_000_000_000L; // by then, all members have pruned the origin from their vectors
+    private static final long ARCHIVE_DELAY_NANOS =
+            60_000_000_000L; // by then, all members have pruned the origin from their vectors
     private static final int MAX_ARCHIVED = 500;
 
     private record ArchivedLog(long complete, long collected) {}
@@ -63,7 +64,8 @@ final class OriginLogRegistry {
      */
     List<OriginLog> updateEnded(Collection<Origin> writers, Predicate<Origin> hasEnded) {
         this.hasEnded = hasEnded;
-        for (Origin writer : writers) if (archive.containsKey(writer.hash())) of(writer); // the member was unreachable for long
+        for (Origin writer : writers)
+            if (archive.containsKey(writer.hash())) of(writer); // the member was unreachable for long
         List<OriginLog> ended = new ArrayList<>();
         for (OriginLog log : logs.values()) {
             boolean wasEnded = log.ended;
@@ -164,7 +166,8 @@ final class OriginLogRegistry {
     /** Returns all logs, archived ones first; read-only. */
     List<OriginLog> allIncludingArchived() {
         List<OriginLog> all = new ArrayList<>();
-        for (long originHash : archive.keySet()) if (!byHash.containsKey(originHash)) all.add(Objects.requireNonNull(fromArchive(originHash)));
+        for (long originHash : archive.keySet())
+            if (!byHash.containsKey(originHash)) all.add(Objects.requireNonNull(fromArchive(originHash)));
         all.addAll(logs.values());
         return all;
     }

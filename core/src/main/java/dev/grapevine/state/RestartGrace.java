@@ -45,10 +45,12 @@ final class RestartGrace {
 
     private long untilNanos(Origin origin, long endedNanos) {
         Member member = replica.members.get(origin.node());
-        if (member == null || member.generation() <= origin.runId() || origin.node().equals(replica.nodeState.node()))
-            return replica.nowNanos;
+        if (member == null
+                || member.generation() <= origin.runId()
+                || origin.node().equals(replica.nodeState.node())) return replica.nowNanos;
         OriginLog log = replica.store.logs.get(new Origin(member.name(), member.generation(), false));
-        if (log != null && log.complete > 0) return replica.nowNanos; // restored state counts as complete only once all of it is here
+        if (log != null && log.complete > 0)
+            return replica.nowNanos; // restored state counts as complete only once all of it is here
         long lastNanos = log == null ? endedNanos : Math.max(endedNanos, log.changedNanos);
         return lastNanos + GRACE_INTERVALS * replica.settings.intervalNanos();
     }

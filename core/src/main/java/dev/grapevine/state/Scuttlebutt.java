@@ -96,8 +96,9 @@ final class Scuttlebutt {
         int[] local = hashes(remote.length);
         if (Arrays.equals(local, remote)) {
             // Same versions but different values: one of the two accepted a corrupt or forged message.
-            boolean differs =
-                    summary.content() != 0 && replica.contentDigest() != 0 && summary.content() != replica.contentDigest();
+            boolean differs = summary.content() != 0
+                    && replica.contentDigest() != 0
+                    && summary.content() != replica.contentDigest();
             if (differs) replica.reconciliation.startIfIdle(from);
             return;
         }
@@ -176,13 +177,15 @@ final class Scuttlebutt {
         List<Segment> archived = new ArrayList<>();
         for (OriginVersion entry : versions) {
             if (logs.isArchived(entry.origin(), entry.version())) {
-                archived.add(Segment.collectedNotice(Origin.writer(entry.origin()), entry.version(), Origin.MAX_VERSION));
+                archived.add(
+                        Segment.collectedNotice(Origin.writer(entry.origin()), entry.version(), Origin.MAX_VERSION));
                 if (entry.beyond() == 0) continue; // otherwise the peer may also have a later update
             }
             OriginLog log = logs.get(entry.origin());
             long local = log == null ? 0 : log.clock;
             if (isSame(entry, log) || replica.refuteIfForged(entry.origin(), entry.version())) continue;
-            if (log != null && entry.version() == local && replica.deltas.isStuck(log)) replica.reconciliation.startIfIdle(from);
+            if (log != null && entry.version() == local && replica.deltas.isStuck(log))
+                replica.reconciliation.startIfIdle(from);
             if ((entry.version() > local || entry.beyond() != 0) && mayRequest(entry.origin()))
                 requests.add(new OriginVersion(entry.origin(), local, 0));
         }

@@ -72,7 +72,8 @@ public record Segment(Origin origin, long from, long to, long need, long collect
         List<Item> visitedItems = new ArrayList<>();
         Iterator<Item> iterator = items.iterator();
         long before = start;
-        for (Item next; (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, before)) != null; ) {
+        for (Item next;
+                (next = (iterator.hasNext() ? iterator.next() : Item.END).visitFields(f, writer, before)) != null; ) {
             visitedItems.add(next);
             before = next.version();
         }

@@ -32,7 +32,8 @@ record Snapshot(List<Saved> items, VersionVector completed, VersionVector collec
         large.sort(byKey);
 
         for (Saved saved : large) store.replace(saved.key(), Entry.ABSENT, saved.known());
-        for (Saved saved : large) if (store.pending.containsKey(saved.key())) store.visible.put(saved.key(), saved.visible());
+        for (Saved saved : large)
+            if (store.pending.containsKey(saved.key())) store.visible.put(saved.key(), saved.visible());
         store.visible.changes.clear();
         store.finishReset(completed, collected);
         if (small.isEmpty()) return;

@@ -38,7 +38,8 @@ final class StabilityTracker {
     private final StateStore store;
     private final Map<Long, Watch> watches = new LinkedHashMap<>();
     private final List<Wait> waits = new ArrayList<>();
-    private final Deque<UnreplicatedWrite> unreplicated = new ArrayDeque<>(); // local writes that some member may lack, oldest first
+    private final Deque<UnreplicatedWrite> unreplicated =
+            new ArrayDeque<>(); // local writes that some member may lack, oldest first
     private final List<Origin> origins = new ArrayList<>(); // all origins of this node's process
     private LiveView view;
     private long trackUntilNanos = Long.MIN_VALUE;
@@ -114,8 +115,11 @@ final class StabilityTracker {
     /** Returns the current version of an awaited write, which changes if the node state was rewritten. */
     private LocalWrite current(LocalWrite write) {
         Origin origin = write.origin();
-        boolean rewritten = origin.node().equals(replica.nodeState.node()) && origin.runId() < replica.nodeState.runId();
-        return rewritten ? new LocalWrite(write.key(), replica.nodeState, store.visibleVersion(replica.nodeState)) : write;
+        boolean rewritten =
+                origin.node().equals(replica.nodeState.node()) && origin.runId() < replica.nodeState.runId();
+        return rewritten
+                ? new LocalWrite(write.key(), replica.nodeState, store.visibleVersion(replica.nodeState))
+                : write;
     }
 
     // ---- new watches ----
@@ -128,7 +132,8 @@ final class StabilityTracker {
         if (write.version() > store.visibleVersion(write.origin()))
             throw new IllegalArgumentException("unknown write: version " + write.version());
         if (members > view.size())
-            throw new IllegalArgumentException("cannot wait for " + members + " replicas: only " + view.size() + " members are live");
+            throw new IllegalArgumentException(
+                    "cannot wait for " + members + " replicas: only " + view.size() + " members are live");
         if (members < -1) throw new IllegalArgumentException("members must be at least -1: " + members);
         if (waits.size() >= MAX_WAITS)
             throw new IllegalArgumentException("too many pending replication waits: the limit is " + MAX_WAITS);
@@ -186,14 +191,16 @@ final class StabilityTracker {
             for (Wait each : waits)
                 if (each.write.origin().equals(origin)) version = Math.max(version, each.write.version());
             if (tracking && own == 0)
-                for (UnreplicatedWrite each : unreplicated) if (each.origin().equals(origin)) version = Math.max(version, each.version());
+                for (UnreplicatedWrite each : unreplicated)
+                    if (each.origin().equals(origin)) version = Math.max(version, each.version());
             if (version > watched.get(origin)) add(VersionVector.of(origin, version));
         }
     }
 
     private Watch add(VersionVector cut) {
         List<OriginVersion> versions = new ArrayList<>(cut.size());
-        for (int i = 0; i < cut.size(); i++) versions.add(new OriginVersion(cut.origin(i).hash(), cut.version(i), 0));
+        for (int i = 0; i < cut.size(); i++)
+            versions.add(new OriginVersion(cut.origin(i).hash(), cut.version(i), 0));
         Watch watch = new Watch(replica.random.nextLong(), versions, cut, replica.nowNanos);
         watches.put(watch.id, watch);
         setOwnBit(watch);
@@ -286,7 +293,8 @@ final class StabilityTracker {
                 watch.parent = from;
                 watch.subtree = subtree;
             }
-            if (replica.budget.available(replica.nowNanos) > 0) sendDownTree(watch, subtree); // a forged packet costs one per member
+            if (replica.budget.available(replica.nowNanos) > 0)
+                sendDownTree(watch, subtree); // a forged packet costs one per member
             replyIfComplete(watch);
         }
         completeWaits();
@@ -311,7 +319,8 @@ final class StabilityTracker {
         scheduleGossip();
         replyIfComplete(watch);
         if (!full) return;
-        meanCompletionNanos += (Math.min(replica.nowNanos - watch.sinceNanos, MAX_COMPLETION_SAMPLE_NANOS) - meanCompletionNanos) / 4;
+        meanCompletionNanos +=
+                (Math.min(replica.nowNanos - watch.sinceNanos, MAX_COMPLETION_SAMPLE_NANOS) - meanCompletionNanos) / 4;
         if (watch.isLocal()) sendDownTree(watch, view.size() - 1);
         collect(watch);
     }
@@ -425,7 +434,10 @@ final class StabilityTracker {
         Watch running = collecting;
         if (running != null && watches.containsValue(running) && !view.isFull(running.bits)) {
             // A cut that includes node state which has since been dropped can never complete.
-            if (running.localCut.filter(origin -> store.logs.get(origin) == null).size() == 0) return;
+            if (running.localCut
+                            .filter(origin -> store.logs.get(origin) == null)
+                            .size()
+                    == 0) return;
             watches.remove(running.id);
         }
         VersionVector cut = store.collector.cut(MAX_CUT);

@@ -45,7 +45,9 @@ public record StateKey(String owner, String namespace, String name) implements C
         String passedName = f.string(name, 0, MAX_NAME_BYTES);
         if (!f.isReading()) return this;
         return new StateKey(
-                owner, visitedNamespace.equals(namespace) ? namespace : visitedNamespace, passedName); // share equal strings
+                owner,
+                visitedNamespace.equals(namespace) ? namespace : visitedNamespace,
+                passedName); // share equal strings
     }
 
     /** Returns a key in a node's state, which only that node may write. */

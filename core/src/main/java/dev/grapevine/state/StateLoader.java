@@ -52,7 +52,8 @@ final class StateLoader {
                 isFilled &= last.known().isComplete();
                 entries.add(last);
             }
-            case StorageCodec.NODE_STATE -> nodeState.add(Map.entry(StateKey.nodeState(self, StorageCodec.nodeStateName(key)), Value.of(value)));
+            case StorageCodec.NODE_STATE ->
+                nodeState.add(Map.entry(StateKey.nodeState(self, StorageCodec.nodeStateName(key)), Value.of(value)));
             case StorageCodec.CONTENT -> contents.put(StorageCodec.content(key), value);
             case StorageCodec.PROGRESS -> progress.put(StorageCodec.origin(key), StorageCodec.progress(value));
             default -> intact = false;

@@ -51,7 +51,8 @@ public sealed interface StateMessage extends Encodable {
      * @param allowed the sender's write rate limit, in thousandths of an update per second
      * @param demand the rate that the sender would like, in the same unit
      */
-    record Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent) implements StateMessage {}
+    record Summary(int[] hashes, int content, long allowed, long demand, List<OriginVersion> recent)
+            implements StateMessage {}
 
     /** The reply to a {@link Summary} with the receiver's new rate limit. */
     record Rate(long allowed) implements StateMessage {}
@@ -90,7 +91,8 @@ public sealed interface StateMessage extends Encodable {
      * @param reply whether this is a reply
      * @param subtree how many members after the receiver get the watch through it
      */
-    record Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree) implements StateMessage {}
+    record Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree)
+            implements StateMessage {}
 
     /** Set reconciliation of entry ids; see {@link FullReconciliation}. */
     record Comparison(ReconcileMessage message) implements StateMessage {}
@@ -104,7 +106,8 @@ public sealed interface StateMessage extends Encodable {
      * @param keys further keys whose current entries it needs
      * @param referenced origins of its differing entries, which the responder may have archived
      */
-    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced) implements StateMessage {}
+    record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced)
+            implements StateMessage {}
 
     /** The present state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
     record Entries(int exchange, List<KeyedEntry> items) implements StateMessage {}
@@ -119,7 +122,12 @@ public sealed interface StateMessage extends Encodable {
      * @param ages of its retired origins, in milliseconds
      */
     record Finished(
-            int exchange, int sentCount, long[] lacking, VersionVector seen, VersionVector collected, VersionVector ages)
+            int exchange,
+            int sentCount,
+            long[] lacking,
+            VersionVector seen,
+            VersionVector collected,
+            VersionVector ages)
             implements StateMessage {}
 
     /** Transfers the bytes of a large value. */
@@ -160,13 +168,15 @@ public sealed interface StateMessage extends Encodable {
                 int count = f.varint(buckets, 0, MAX_HASHES);
                 f.check(Integer.bitCount(count) <= 1);
                 int last = Math.max(0, count - 1);
-                List<Integer> visited = f.list(listed, Integer.MAX_VALUE, 1, 0, (element, fields) -> f.varint(element, 0, last));
+                List<Integer> visited =
+                        f.list(listed, Integer.MAX_VALUE, 1, 0, (element, fields) -> f.varint(element, 0, last));
                 yield new Digests(count, visited, versions(versions, f));
             }
             case Request(List<OriginVersion> versions) -> new Request(versions(versions, f));
             case Delta(List<Segment> segments, boolean more, int relayedBytes) -> {
                 boolean broadcast = f.flag(relayedBytes > 0);
-                List<Segment> visited = f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
+                List<Segment> visited =
+                        f.terminatedList(segments, Segment.PROTOTYPE, element -> element.visitFields(f));
                 yield new Delta(visited, f.flag(more), broadcast ? f.sizeBytes() : 0);
             }
             case Watch(long id, long view, List<OriginVersion> cut, byte[] bits, boolean reply, int subtree) ->

@@ -118,7 +118,8 @@ final class StatePersister {
         Entry visible = store.entries().getOrDefault(key, Entry.ABSENT);
         return () -> {
             byte[] value = null;
-            if (key.isShared() && !known.equals(Entry.ABSENT)) value = StorageCodec.value(new Saved(key, known, visible));
+            if (key.isShared() && !known.equals(Entry.ABSENT))
+                value = StorageCodec.value(new Saved(key, known, visible));
             else if (!key.isShared() && known.hasValue())
                 value = known.latest().value().bytes();
             return new StorageRecord(StorageCodec.key(key), value);

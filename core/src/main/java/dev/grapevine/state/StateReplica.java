@@ -239,7 +239,9 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
     @Override
     public long nextDeadlineNanos() {
         if (!started) return 0;
-        return Math.min(timers.nextDeadlineNanos(), Math.min(reconciliation.nextDeadlineNanos(), largeValues.nextDeadlineNanos()));
+        return Math.min(
+                timers.nextDeadlineNanos(),
+                Math.min(reconciliation.nextDeadlineNanos(), largeValues.nextDeadlineNanos()));
     }
 
     private void tick() {
@@ -257,7 +259,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
                 }
                 case SERVE -> {
                     deltas.servePending();
-                    if (deltas.hasPending()) timers.set(Timer.SERVE, budget.availableAtNanos(deltas.minSendBytes()) + 1);
+                    if (deltas.hasPending())
+                        timers.set(Timer.SERVE, budget.availableAtNanos(deltas.minSendBytes()) + 1);
                 }
                 case ADMIT -> writes.admit();
                 case GOSSIP -> stability.gossip();
@@ -392,7 +395,8 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         if (version <= (log == null ? 0 : log.clock)) return false;
         if (nowNanos - refutedNanos < refuteBackoffNanos) return true;
         boolean repeated = nowNanos - refutedNanos < 8 * Math.max(refuteBackoffNanos, settings.intervalNanos());
-        refuteBackoffNanos = repeated ? Math.min(MAX_REFUTE_BACKOFF_NANOS, 2 * refuteBackoffNanos + settings.intervalNanos()) : 0;
+        refuteBackoffNanos =
+                repeated ? Math.min(MAX_REFUTE_BACKOFF_NANOS, 2 * refuteBackoffNanos + settings.intervalNanos()) : 0;
         refutedNanos = nowNanos;
         if (version > MAX_REFUTED_VERSION) {
             effects.add(new Effect.NewGeneration<>()); // too few versions are left above it

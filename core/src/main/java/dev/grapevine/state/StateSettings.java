@@ -19,13 +19,16 @@ public record StateSettings(
         double updatesPerSecond) {
     public StateSettings {
         check(intervalNanos > 0, "intervalNanos must be positive: " + intervalNanos);
-check(heartbeatNanos >= intervalNanos, "heartbeatNanos must be at least intervalNanos: " + heartbeatNanos);
-check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
-check(maxEntries > 0, "maxEntries must be positive: " + maxEntries);
-check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
-check(updatesPerSecond > 0, "updatesPerSecond must be positive: " + updatesPerSecond);
-}
-private static void check(boolean valid, String message) { if (!valid) throw new IllegalArgumentException(message); }
+        check(heartbeatNanos >= intervalNanos, "heartbeatNanos must be at least intervalNanos: " + heartbeatNanos);
+        check(bytesPerSecond >= 1024, "bytesPerSecond must be at least 1024: " + bytesPerSecond);
+        check(maxEntries > 0, "maxEntries must be positive: " + maxEntries);
+        check(maxBytes > 0, "maxBytes must be positive: " + maxBytes);
+        check(updatesPerSecond > 0, "updatesPerSecond must be positive: " + updatesPerSecond);
+    }
+
+    private static void check(boolean valid, String message) {
+        if (!valid) throw new IllegalArgumentException(message);
+    }
 
     /** Creates settings for up to a million keys, 256 MiB and 10,000 updates per second. */
     public StateSettings(long intervalNanos, long heartbeatNanos, long bytesPerSecond) {

@@ -40,7 +40,8 @@ public final class StateStore {
     final TreeMap<StateKey, Entry> pending = new TreeMap<>(); // known, but waiting for the bytes of large values
     final TombstoneCollector collector;
     Listener listener = (key, before, after) -> {};
-    private final TreeSet<StateKey> unexplained = new TreeSet<>(); // their version vector lacks the write that replaced a value
+    private final TreeSet<StateKey> unexplained =
+            new TreeSet<>(); // their version vector lacks the write that replaced a value
 
     /** Notified of each change to a key's known entry, and again when that becomes visible. */
     @FunctionalInterface
@@ -254,14 +255,16 @@ public final class StateStore {
 
     /** Merges another store's state of a key. */
     void merge(StateKey key, Entry remote) {
-        if (remote.context().isCoveredBy(this::isCompleted)) return; // a stale copy: everything in it is known or was overwritten
+        if (remote.context().isCoveredBy(this::isCompleted))
+            return; // a stale copy: everything in it is known or was overwritten
         Entry before = known(key);
         Entry after = before.merge(remote, this::isCompleted);
         if (!after.equals(before)) replace(key, before, remote, after);
     }
 
     private void replace(StateKey key, Entry before, Entry remote, Entry after) {
-        if (key.isShared() && after.hasUnexplainedLoss(before, remote)) unexplained.add(key); // node state has a single writer
+        if (key.isShared() && after.hasUnexplainedLoss(before, remote))
+            unexplained.add(key); // node state has a single writer
         replace(key, before, after);
     }
 

@@ -120,7 +120,8 @@ final class StorageCodec {
 
     private static byte[] singleWrite(Sibling single) {
         byte[] value = single.value().bytes();
-        int size = 1 + Long.BYTES + Wire.varintSize(single.version()) + Wire.varintSize(single.timestamp()) + value.length;
+        int size =
+                1 + Long.BYTES + Wire.varintSize(single.version()) + Wire.varintSize(single.timestamp()) + value.length;
         ByteBuffer out =
                 ByteBuffer.allocate(size).put((byte) 0).putLong(single.origin().runId());
         Wire.putVarint(out, single.version());
@@ -139,7 +140,9 @@ final class StorageCodec {
             if (nameAt + varint(key, nameLength, nameAt) == key.length) {
                 String namespace = new String(key, namespaceAt, nameLength - namespaceAt, StandardCharsets.UTF_8);
                 String name = new String(key, nameAt, key.length - nameAt, StandardCharsets.UTF_8);
-                return StateKey.shared(namespace.equals(previousNamespace) ? previousNamespace : namespace, name); // share equal strings
+                return StateKey.shared(
+                        namespace.equals(previousNamespace) ? previousNamespace : namespace,
+                        name); // share equal strings
             }
         } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
             // reported below
@@ -156,7 +159,8 @@ final class StorageCodec {
             throw new MalformedPacketException(Reason.BAD_VALUE, versionAt);
         long runId = 0;
         for (int i = 1; i < versionAt; i++) runId = runId << 8 | value[i] & 0xFF;
-        Origin origin = previous.size() > 0 && previous.origin(0).runId() == runId ? previous.origin(0) : Origin.writer(runId);
+        Origin origin =
+                previous.size() > 0 && previous.origin(0).runId() == runId ? previous.origin(0) : Origin.writer(runId);
         byte[] bytes = Arrays.copyOfRange(value, bytesAt, value.length);
         return new Sibling(origin, version, varint(value, timestampAt, bytesAt), Value.of(bytes));
     }

@@ -10,7 +10,8 @@ import java.util.function.Predicate;
  */
 final class TombstoneCollector {
     static final int SPARE_ORIGINS = 2; // extra origins in a vector that are not worth collecting
-    private static final int MAX_ENDED_ORIGINS = 2; // ended origins that a vector may list before it is pruned without waiting for all members
+    private static final int MAX_ENDED_ORIGINS =
+            2; // ended origins that a vector may list before it is pruned without waiting for all members
 
     private final StateStore store;
     private final int spareOrigins;
@@ -47,7 +48,8 @@ final class TombstoneCollector {
 
     /** Updates the candidates after a membership change; see {@link OriginLogRegistry#updateEnded}. */
     void onMembersChanged(ReplicaMembers members) {
-        for (OriginLog log : store.logs.updateEnded(members.writers(), origin -> origin.shared() && members.hasEnded(origin)))
+        for (OriginLog log :
+                store.logs.updateEnded(members.writers(), origin -> origin.shared() && members.hasEnded(origin)))
             for (StateKey key : log.keys()) if (isCollectable(store.known(key))) keys.add(key);
     }
 
@@ -76,7 +78,8 @@ final class TombstoneCollector {
      * written constantly or members churn. A node that has not seen them needs a full reconciliation.
      */
     int pruneLongVectors(Predicate<Origin> hasEnded) {
-        return collectMatching(vector -> vector.size() > MAX_ENDED_ORIGINS && vector.filter(hasEnded).size() > MAX_ENDED_ORIGINS);
+        return collectMatching(vector ->
+                vector.size() > MAX_ENDED_ORIGINS && vector.filter(hasEnded).size() > MAX_ENDED_ORIGINS);
     }
 
     private int collectMatching(Predicate<VersionVector> filter) {

@@ -82,7 +82,8 @@ public final class VersionVector implements Recordable {
     /** Returns the part of this vector whose origins match the predicate. */
     VersionVector filter(Predicate<Origin> accepted) {
         VersionVector filtered = EMPTY;
-        for (int i = 0; i < size(); i++) if (accepted.test(origins[i])) filtered = filtered.with(origins[i], versions[i]);
+        for (int i = 0; i < size(); i++)
+            if (accepted.test(origins[i])) filtered = filtered.with(origins[i], versions[i]);
         return filtered;
     }
 

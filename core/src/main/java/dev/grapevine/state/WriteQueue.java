@@ -40,8 +40,9 @@ final class WriteQueue {
         check(write.key(), write.value());
         VersionVector context = write.context() == null ? null : VersionVector.of(write.context());
         boolean isUrgent = write.key().isRingKey();
-        QueuedWrite queued =
-                isUrgent ? new QueuedWrite(write.key()) : enqueue(context == null ? write.key() : new Object(), write.key());
+        QueuedWrite queued = isUrgent
+                ? new QueuedWrite(write.key())
+                : enqueue(context == null ? write.key() : new Object(), write.key());
         queued.ids.add(id);
         queued.value = write.value();
         queued.context = context;
@@ -65,7 +66,8 @@ final class WriteQueue {
     private QueuedWrite enqueue(Object slot, StateKey key) {
         replica.flow.onWrite(replica.nowNanos);
         if (queue.size() >= MAX_QUEUED && !queue.containsKey(slot))
-            throw new IllegalArgumentException("write queue is full, the limit is " + MAX_QUEUED + ": reduce the write rate below " + Math.round(replica.flow.allowed()) + " per second");
+            throw new IllegalArgumentException("write queue is full, the limit is " + MAX_QUEUED
+                    + ": reduce the write rate below " + Math.round(replica.flow.allowed()) + " per second");
         return queue.computeIfAbsent(slot, absent -> new QueuedWrite(key));
     }
 
@@ -82,7 +84,8 @@ final class WriteQueue {
                     "too many keys: the store has " + store.size() + ", the limit is " + settings.maxEntries());
         long bytes = store.largeValues.bytes() + value.length;
         if (bytes > settings.maxBytes())
-            throw new IllegalArgumentException("state is too large: a value of " + value.length + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
+            throw new IllegalArgumentException("state is too large: a value of " + value.length
+                    + " bytes would bring it to " + bytes + " bytes, the limit is " + settings.maxBytes());
     }
 
     /** Applies queued writes as far as the rate allows. */
@@ -99,8 +102,9 @@ final class WriteQueue {
     private void apply(QueuedWrite write) {
         Origin origin = write.key.isShared() ? replica.shared : replica.nodeState;
         StateStore store = replica.store;
-        byte[] value =
-                write.isIncrement ? CounterState.add(store.get(write.key), replica.nodeState.runId(), write.delta) : write.value;
+        byte[] value = write.isIncrement
+                ? CounterState.add(store.get(write.key), replica.nodeState.runId(), write.delta)
+                : write.value;
         long version = value == null && !write.timestamped
                 ? store.remove(origin, write.key, write.context)
                 : store.put(

@@ -56,7 +56,8 @@ final class AntiEntropy {
 
     /** Handles this node's admission, after which it lacks all shared state. */
     void onJoined(Route from) {
-        if (!isCatchingUp() && !from.isStream()) context.effects.add(new Membership.Effect.DigestMismatch(from.address()));
+        if (!isCatchingUp() && !from.isStream())
+            context.effects.add(new Membership.Effect.DigestMismatch(from.address()));
         startCatchUp();
     }
 
@@ -67,7 +68,8 @@ final class AntiEntropy {
     void startCatchUp() {
         catchUpProbes = CATCH_UP_PROBES;
         long dueNanos = context.nowNanos + context.jittered(context.settings.gossipIntervalNanos() / 2);
-        if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue())) context.timers.set(new Timer.ProbeDue(), dueNanos);
+        if (dueNanos < context.timers.deadlineNanos(new Timer.ProbeDue()))
+            context.timers.set(new Timer.ProbeDue(), dueNanos);
     }
 
     /** The time until the next regular probe. */
@@ -175,8 +177,10 @@ final class AntiEntropy {
             if (listed) known[index] = true;
             // Only a peer that still lists a member needs to know that it left.
             boolean differs = listed && summary.versions()[index] != context.table.versionHash(row);
-            if (differs || !listed && member.status() != Status.LEFT) context.send(from, new Message.MemberRecord(member));
-            if (differs && member.status() == Status.FAILED) prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
+            if (differs || !listed && member.status() != Status.LEFT)
+                context.send(from, new Message.MemberRecord(member));
+            if (differs && member.status() == Status.FAILED)
+                prober.probe(context.table.state(row), Prober.Purpose.BULK_RECONNECT);
         }
         int missing = 0;
         for (int i = 0; i < tags.length && missing < MAX_PULL; i++) if (!known[i]) pull[missing++] = tags[i];
@@ -225,7 +229,8 @@ final class AntiEntropy {
             case SUSPECT -> {
                 memberList.applyAlive(claim, 1, from);
                 MemberState suspect = context.table.state(claim.name());
-                if (suspect != null && suspect.suspicion == null && suspect.member.isLive()) prober.checkClaim(suspect, claim);
+                if (suspect != null && suspect.suspicion == null && suspect.member.isLive())
+                    prober.checkClaim(suspect, claim);
             }
             case FAILED -> {
                 if (local == null) memberList.addFailed(claim, from);
@@ -240,7 +245,8 @@ final class AntiEntropy {
             }
             case LEFT -> {
                 String name = claim.name();
-                memberList.onLeft(new Message.Update.Left(name, claim.generation(), claim.incarnation(), name, 1), from);
+                memberList.onLeft(
+                        new Message.Update.Left(name, claim.generation(), claim.incarnation(), name, 1), from);
             }
         }
     }

@@ -73,7 +73,8 @@ final class FlapDamper {
      */
     boolean tryRelease() {
         if (!quarantined) return false;
-        boolean recovered = context.nowNanos >= health.degradedNanos() + holdDownNanos() && health.directAcks() >= HOLD_DOWN_ACKS;
+        boolean recovered =
+                context.nowNanos >= health.degradedNanos() + holdDownNanos() && health.directAcks() >= HOLD_DOWN_ACKS;
         boolean timedOut = context.nowNanos >= quarantinedNanos + MAX_HOLD_DOWNS * holdDownNanos();
         if (!recovered && !sawPartition() && !timedOut) return false;
         quarantined = false;

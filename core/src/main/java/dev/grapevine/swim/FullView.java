@@ -21,7 +21,13 @@ final class FullView implements ViewStrategy {
     private final MemberAnnouncer announcer;
     private final JoinHandler joinHandler;
 
-    FullView(MembershipContext context, MemberList memberList, SuspicionTracker suspicions, AntiEntropy antiEntropy, MemberAnnouncer announcer, JoinHandler joinHandler) {
+    FullView(
+            MembershipContext context,
+            MemberList memberList,
+            SuspicionTracker suspicions,
+            AntiEntropy antiEntropy,
+            MemberAnnouncer announcer,
+            JoinHandler joinHandler) {
         this.context = context;
         this.memberList = memberList;
         this.suspicions = suspicions;
@@ -52,7 +58,8 @@ final class FullView implements ViewStrategy {
             case Message.SyncSummary summary -> antiEntropy.onSummary(summary, from);
             case Message.SyncPull pull -> antiEntropy.onPull(pull, from);
             case Message.MemberRecord record -> antiEntropy.onMemberRecord(record, from);
-            case Message.NameConflict conflict -> memberList.self.onNameConflict(conflict.other(), conflict.ageMillis(), from);
+            case Message.NameConflict conflict ->
+                memberList.self.onNameConflict(conflict.other(), conflict.ageMillis(), from);
             case Message.ObservedAddress(Address address) -> memberList.self.onObservedAddress(address, from);
             case Message.Overlay overlay -> {} // only for partial views
             case Update.Alive alive -> onAlive(alive, from);
@@ -112,7 +119,8 @@ final class FullView implements ViewStrategy {
         context.send(seed, join);
         // TCP may get through where UDP is blocked.
         if (udpFailed)
-            context.effects.add(new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
+            context.effects.add(
+                    new Membership.Effect.SendByStream(seed, -1, join, 2 * context.settings.maxProbeTimeoutNanos()));
     }
 
     @Override

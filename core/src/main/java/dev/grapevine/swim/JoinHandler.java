@@ -60,7 +60,8 @@ final class JoinHandler {
                                 from,
                                 new Message.NameConflict(
                                         holder.member,
-                                        LocalMember.HAS_PEERS_BONUS_MILLIS + (context.nowNanos - holder.sinceNanos()) / 1_000_000));
+                                        LocalMember.HAS_PEERS_BONUS_MILLIS
+                                                + (context.nowNanos - holder.sinceNanos()) / 1_000_000));
                     else admit(joiner, from);
                 });
             }
@@ -95,11 +96,14 @@ final class JoinHandler {
         boolean needsNewGeneration = known.generation() >= claim.generation() && !isSameProcess(known, claim);
         if (needsNewGeneration && row >= 0 && isStaleJoin(claim, row)) return; // a new process will retry
         boolean isRetry = !needsNewGeneration && row >= 0 && known.generation() == claim.generation();
-        if (needsNewGeneration) admitNow(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
+        if (needsNewGeneration)
+            admitNow(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
         else if (isRetry || from.isStream()) {
             // The table may still be on its way.
-            long sentNanos = isRetry && known.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
-            if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2) admitNow(claim, from);
+            long sentNanos =
+                    isRetry && known.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
+            if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2)
+                admitNow(claim, from);
         } else {
             boolean small = context.table.live() <= MemberAnnouncer.SMALL_CLUSTER;
             boolean massJoin = !small || groupNanos == admittedNanos;

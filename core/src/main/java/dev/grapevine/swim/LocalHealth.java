@@ -176,6 +176,7 @@ final class LocalHealth {
 
     void endSelfPreservation(int deferredSuspects) {
         selfPreserving = false;
-        context.publish(new MembershipEvent.SelfPreservationEnded(deferredSuspects, context.nowNanos - selfPreservingSinceNanos));
+        context.publish(new MembershipEvent.SelfPreservationEnded(
+                deferredSuspects, context.nowNanos - selfPreservingSinceNanos));
     }
 }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * reports the conflict, and retries its join until the name is free.
  */
 final class LocalMember {
-    private static final long WINNER_BONUS_MILLIS = 60_000; // added by the winner, so that both sides agree on which is older
+    private static final long WINNER_BONUS_MILLIS =
+            60_000; // added by the winner, so that both sides agree on which is older
     static final long HAS_PEERS_BONUS_MILLIS =
             1L << 38; // a node that has peers always counts as older than one that has none
 
@@ -128,7 +129,9 @@ final class LocalMember {
         Member self = context.self.member;
         if (self.status() == Status.LEFT) return; // this node is leaving and need not refute
         if (!self.isPlausibleSuccessor(generation, incarnation)) return;
-        Member other = claim == null || claim.address().equals(self.address()) ? null : claim; // possibly our own earlier address
+        Member other = claim == null || claim.address().equals(self.address())
+                ? null
+                : claim; // possibly our own earlier address
         if (generation < self.generation()) {
             if (other != null) context.send(from, new Message.MemberRecord(self));
         } else if (generation > self.generation()) {
@@ -139,8 +142,8 @@ final class LocalMember {
         } else if (claim == null || status != Status.ALIVE) {
             if (incarnation < self.incarnation()) return;
             // If both sides list each other as failed, the cause was a partition, not their health.
-            boolean partitioned =
-                    !context.flapDamper.isQuarantined() && (context.flapDamper.sawPartition() || sawOtherSideFail(from.address()));
+            boolean partitioned = !context.flapDamper.isQuarantined()
+                    && (context.flapDamper.sawPartition() || sawOtherSideFail(from.address()));
             if (!partitioned && context.flapDamper.suppressesRefutation(incarnation, status)) return;
             if (status == Status.SUSPECT || status == Status.FAILED && !partitioned) context.health.increment(1);
             announce(context.self.member.supersede(incarnation));
@@ -172,7 +175,8 @@ final class LocalMember {
      * Second-hand failures do not count, or degraded nodes would excuse each other.
      */
     private boolean sawOtherSideFail(Address sender) {
-        long since = context.epochMillis(context.nowNanos - PARTITION_WINDOW_INTERVALS * context.settings.probeIntervalNanos());
+        long since = context.epochMillis(
+                context.nowNanos - PARTITION_WINDOW_INTERVALS * context.settings.probeIntervalNanos());
         for (int i = 0; i < context.table.size(); i++) {
             Member member = context.table.member(i);
             ArrayDeque<Evidence> history = context.table.history(i);
@@ -183,7 +187,8 @@ final class LocalMember {
                 boolean reportedBySelf = evidence.source().equals(context.selfName());
                 if (reportedBySelf && evidence.confirmers().isEmpty()) continue;
                 if (member.address().equals(sender)) return true;
-                if (member.isLive() && (reportedBySelf || evidence.confirmers().contains(context.selfName()))) return true;
+                if (member.isLive() && (reportedBySelf || evidence.confirmers().contains(context.selfName())))
+                    return true;
             }
         }
         return false;
@@ -204,7 +209,9 @@ final class LocalMember {
      * Reclaims the name once its holder has been silent for long enough, even if no member is left to admit this node.
      */
     void expireConflict() {
-        if (conflicting != null && context.nowNanos - conflictingSeenNanos > CONFLICT_TIMEOUT_INTERVALS * context.settings.probeIntervalNanos())
+        if (conflicting != null
+                && context.nowNanos - conflictingSeenNanos
+                        > CONFLICT_TIMEOUT_INTERVALS * context.settings.probeIntervalNanos())
             onAdmitted(conflicting.generation() + 1);
     }
 
@@ -222,7 +229,9 @@ final class LocalMember {
         long localAge = ageMillis();
         // If neither node has peers, the one that received the join keeps the name.
         boolean isJoiner = context.table.live() == 1 && !other.address().equals(reported);
-        if (isJoiner || ageMillis > localAge || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
+        if (isJoiner
+                || ageMillis > localAge
+                || ageMillis == localAge && other.address().compareTo(self.address()) > 0) {
             yieldName(other, from);
             return;
         }
@@ -246,7 +255,8 @@ final class LocalMember {
         if (!from.address().equals(winner.address()))
             context.send(winner.address(), new Message.NameConflict(context.self.member, ageMillis()));
         List<Address> known = new ArrayList<>(List.of(winner.address()));
-        for (Member member : context.liveMembersExcept(self.name())) if (known.size() < MAX_KNOWN_PEERS) known.add(member.address());
+        for (Member member : context.liveMembersExcept(self.name()))
+            if (known.size() < MAX_KNOWN_PEERS) known.add(member.address());
         memberList.dropAll("name conflict with " + winner.address());
         seeds.addKnownPeers(known);
     }

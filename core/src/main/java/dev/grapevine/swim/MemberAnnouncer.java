@@ -26,7 +26,8 @@ final class MemberAnnouncer {
     private static final Range EMPTY_RANGE = new Range(0, 0);
     private static final int CHILDREN = 8;
     private static final int CHILDREN_BY_STREAM = 2; // limits the large messages that one node sends
-    private static final int LARGE_BATCH = 32; // from this batch size on, the root has one child, so that it sends only one table
+    private static final int LARGE_BATCH =
+            32; // from this batch size on, the root has one child, so that it sends only one table
     /** The largest cluster whose table fits in a few packets. */
     static final int SMALL_CLUSTER = 144;
 
@@ -64,7 +65,8 @@ final class MemberAnnouncer {
         if (from.isStream() && announce.sequence() != 0) context.send(from, new Message.Ack(announce.sequence(), 0));
         Kind kind = announce.kind();
         List<Member> members = announce.members();
-        if (kind == Kind.JOINED) for (Member member : members) if (memberList.self.checkAdmitted(member)) antiEntropy.onJoined(from);
+        if (kind == Kind.JOINED)
+            for (Member member : members) if (memberList.self.checkAdmitted(member)) antiEntropy.onJoined(from);
         if (memberList.self.conflicting() != null) return;
         for (Member member : announce.others()) if (member.isLive()) memberList.applyAliveQuietly(member, 1, from);
         long since = context.nowNanos - MAX_AGE_ROUNDS * context.settings.gossipIntervalNanos();
@@ -84,7 +86,11 @@ final class MemberAnnouncer {
         // Each side of a healed partition knows its own members best, so it has its own tree.
         boolean toReturned = kind == Kind.RETURNED && new Announcement(kind, members, true).isFor(context.self.row);
         Range range = new Range(announce.from(), announce.to());
-        forward(new Announcement(kind, members, toReturned), range, children(kind), context.table.hash(context.self.row));
+        forward(
+                new Announcement(kind, members, toReturned),
+                range,
+                children(kind),
+                context.table.hash(context.self.row));
     }
 
     private int children(Kind kind) {
@@ -155,7 +161,8 @@ final class MemberAnnouncer {
         boolean byStream = bytes > PACKET_BYTES;
         if (byStream) sequence = (sequence + 1) % SEQUENCES;
         int number = byStream ? FIRST_SEQUENCE + sequence : 0;
-        Announce message = new Announce(number, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
+        Announce message =
+                new Announce(number, subtree.from(), subtree.to(), announcement.kind, announcement.members, others);
         if (!byStream) {
             context.send(child.address(), message);
             return;

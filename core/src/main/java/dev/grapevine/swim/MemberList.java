@@ -25,7 +25,6 @@ final class MemberList {
     /** This node itself. */
     final LocalMember self;
 
-
     private final MembershipContext context;
     private final ProbeOrder order;
     private final LinkedHashMap<String, Member> tombstones = new LinkedHashMap<>();
@@ -174,12 +173,19 @@ final class MemberList {
     }
 
     private void markLeft(
-            MemberState state, Member departed, long incarnation, String by, int hops, @Nullable Address receivedFrom, String reason) {
+            MemberState state,
+            Member departed,
+            long incarnation,
+            String by,
+            int hops,
+            @Nullable Address receivedFrom,
+            String reason) {
         Member before = state.member;
         replace(state, departed.withStatus(Status.LEFT, incarnation));
         state.provenance = context.provenance(state.provenance.from(), hops);
         publishChange(Kind.LEFT, state, before, evidence(state.member, by, receivedFrom, hops, reason));
-        context.timers.set(new Timer.ReapDue(before.name()), context.nowNanos + context.settings.tombstoneTimeoutNanos());
+        context.timers.set(
+                new Timer.ReapDue(before.name()), context.nowNanos + context.settings.tombstoneTimeoutNanos());
     }
 
     /** Replaces a row and cancels the timers of its old state. */
@@ -255,8 +261,8 @@ final class MemberList {
         scheduleReconnect(state);
         context.timers.set(new Timer.ReapDue(name), context.nowNanos + context.settings.reapFailedAfterNanos());
         while (context.table.failed() > MAX_FAILED) {
-            MemberState oldest =
-                    Collections.min(context.table.states(Status.FAILED), Comparator.comparingLong(MemberState::sinceNanos));
+            MemberState oldest = Collections.min(
+                    context.table.states(Status.FAILED), Comparator.comparingLong(MemberState::sinceNanos));
             drop(oldest, "more than " + MAX_FAILED + " members have failed");
         }
     }
@@ -268,7 +274,8 @@ final class MemberList {
      */
     void scheduleReconnect(MemberState state) {
         long age = context.nowNanos - state.sinceNanos();
-        long clusterIntervalNanos = Math.max(context.settings.probeIntervalNanos() / 2, Math.min(MAX_RECONNECT_NANOS, age / 20));
+        long clusterIntervalNanos =
+                Math.max(context.settings.probeIntervalNanos() / 2, Math.min(MAX_RECONNECT_NANOS, age / 20));
         context.timers.set(
                 new Timer.ReconnectDue(state.member.name()),
                 context.nowNanos + context.jittered(clusterIntervalNanos * Math.max(1, context.table.live())));
@@ -300,7 +307,8 @@ final class MemberList {
 
     /** Drops every member but this node. */
     void dropAll(String reason) {
-        for (int i = context.table.size() - 1; i >= 0; i--) if (i != context.self.row) drop(context.table.state(i), reason);
+        for (int i = context.table.size() - 1; i >= 0; i--)
+            if (i != context.self.row) drop(context.table.state(i), reason);
     }
 
     void drop(String name, String reason) {
@@ -310,7 +318,9 @@ final class MemberList {
 
     private void drop(MemberState state, String reason) {
         Member before = state.member;
-        Member member = before.isLive() ? before.withStatus(Status.LEFT, before.incarnation()) : before; // only in this node's view
+        Member member = before.isLive()
+                ? before.withStatus(Status.LEFT, before.incarnation())
+                : before; // only in this node's view
         context.timers.cancel(new Timer.SuspicionTimeout(member.name()));
         context.timers.cancel(new Timer.ReconnectDue(member.name()));
         context.timers.cancel(new Timer.ReapDue(member.name()));
@@ -320,6 +330,7 @@ final class MemberList {
         if (before.status() == Status.LEFT) tombstones.putLast(before.name(), before);
         if (tombstones.size() > MAX_TOMBSTONES) tombstones.pollFirstEntry();
         version++;
-        context.publish(new MemberChanged(Kind.REAPED, member, before, evidence(member, context.selfName(), null, 0, reason)));
+        context.publish(
+                new MemberChanged(Kind.REAPED, member, before, evidence(member, context.selfName(), null, 0, reason)));
     }
 }

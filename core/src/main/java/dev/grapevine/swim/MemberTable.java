@@ -204,7 +204,9 @@ final class MemberTable {
      */
     List<Member> sample(int limit, MemberState excluded, @Nullable MemberState alsoExcluded, RandomGenerator random) {
         int alsoExcludedRow = alsoExcluded == null ? -1 : alsoExcluded.row;
-        int candidates = live - (excluded.member.isLive() ? 1 : 0) - (alsoExcluded != null && alsoExcluded.member.isLive() ? 1 : 0);
+        int candidates = live
+                - (excluded.member.isLive() ? 1 : 0)
+                - (alsoExcluded != null && alsoExcluded.member.isLive() ? 1 : 0);
         limit = Math.min(limit, candidates);
         List<Member> sampled = new ArrayList<>();
         if (limit <= 0) return sampled;
@@ -213,7 +215,8 @@ final class MemberTable {
         for (int attempts = 0; sampled.size() < limit && attempts < 64 * limit; attempts++) {
             int row = attempts == 0 ? offset : random.nextInt(size);
             Member member = members[row];
-            if (row != excluded.row && row != alsoExcludedRow && member.isLive() && !sampled.contains(member)) sampled.add(member);
+            if (row != excluded.row && row != alsoExcludedRow && member.isLive() && !sampled.contains(member))
+                sampled.add(member);
         }
         return sampled;
     }

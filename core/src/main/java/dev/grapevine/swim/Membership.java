@@ -6,9 +6,7 @@ import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
-import dev.grapevine.swim.Message.Update;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongBiFunction;
@@ -85,7 +83,8 @@ public final class Membership {
         record LeaveDone() implements Effect {}
     }
 
-    private static final int LONG_PAUSE_INTERVALS = 2; // probe intervals: a full probe takes this long and may start a suspicion
+    private static final int LONG_PAUSE_INTERVALS =
+            2; // probe intervals: a full probe takes this long and may start a suspicion
     private static final int MIN_RENEWAL_INTERVALS = 10;
 
     private final MembershipContext context;
@@ -114,7 +113,9 @@ public final class Membership {
         antiEntropy = new AntiEntropy(context, memberList, prober);
         announcer = new MemberAnnouncer(context, memberList, antiEntropy);
         joinHandler = new JoinHandler(context, memberList, prober, announcer);
-        view = settings.partialView() ? new PartialView(context, memberList, seeds, prober, antiEntropy) : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
+        view = settings.partialView()
+                ? new PartialView(context, memberList, seeds, prober, antiEntropy)
+                : new FullView(context, memberList, suspicions, antiEntropy, announcer, joinHandler);
         context.setView(view);
     }
 
@@ -170,7 +171,9 @@ public final class Membership {
         started = true;
         prober.start();
         // A random phase, so that nodes started together do not probe together.
-        context.timers.set(new Timer.ProbeDue(), context.nowNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
+        context.timers.set(
+                new Timer.ProbeDue(),
+                context.nowNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
         view.tick();
     }
 
@@ -183,7 +186,6 @@ public final class Membership {
                 && joiner.address().equals(context.self.member.address())) seeds.reachedSelf(from.address());
         view.onMessage(from, message, leaving);
     }
-
 
     private void tick() {
         for (Timer due; (due = context.timers.pollDue(context.nowNanos)) != null; ) {
@@ -241,7 +243,8 @@ public final class Membership {
         // incarnations.
         long probe = context.settings.probeIntervalNanos();
         boolean renewed = context.nowNanos - renewedNanos < MIN_RENEWAL_INTERVALS * probe;
-        if (pauseNanos < LONG_PAUSE_INTERVALS * probe || renewed || leaving || context.flapDamper.isQuarantined()) return;
+        if (pauseNanos < LONG_PAUSE_INTERVALS * probe || renewed || leaving || context.flapDamper.isQuarantined())
+            return;
         renewedNanos = context.nowNanos;
         self.incrementIncarnation();
     }

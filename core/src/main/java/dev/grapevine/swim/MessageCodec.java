@@ -187,7 +187,12 @@ final class MessageCodec {
     }
 
     private static List<Member> members(List<Member> members, Fields f, UnaryOperator<Member> onMember) {
-        return f.list(members, Integer.MAX_VALUE, MIN_MEMBER_BYTES, MEMBER, (element, fields) -> member(element, f, onMember));
+        return f.list(
+                members,
+                Integer.MAX_VALUE,
+                MIN_MEMBER_BYTES,
+                MEMBER,
+                (element, fields) -> member(element, f, onMember));
     }
 
     private static FailureReport report(FailureReport report, Fields f) {

@@ -32,7 +32,8 @@ final class PartialView implements ViewStrategy {
     private @Nullable Member sender; // of the present message
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
-    PartialView(MembershipContext context, MemberList memberList, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
+    PartialView(
+            MembershipContext context, MemberList memberList, SeedList seeds, Prober prober, AntiEntropy antiEntropy) {
         this.context = context;
         this.memberList = memberList;
         this.seeds = seeds;
@@ -64,8 +65,10 @@ final class PartialView implements ViewStrategy {
             case Message.PingRequest request -> prober.onPingRequest(request, from);
             case Message.Nack nack -> prober.onNack(nack, from);
             case Message.MemberRecord(Member member) -> onMemberRecord(member, from);
-            case Message.Join(Member member, Address to) -> onOverlayMessage(member, new HyParView.Message.Join(), from);
-            case Message.Overlay(Member member, HyParView.Message overlayMessage) -> onOverlayMessage(member, overlayMessage, from);
+            case Message.Join(Member member, Address to) ->
+                onOverlayMessage(member, new HyParView.Message.Join(), from);
+            case Message.Overlay(Member member, HyParView.Message overlayMessage) ->
+                onOverlayMessage(member, overlayMessage, from);
             default -> {} // only for full views
         }
         noteSender(from);
@@ -199,7 +202,8 @@ final class PartialView implements ViewStrategy {
 
     private @Nullable Member neighborAt(Address address) {
         for (int i = 0; i < context.table.size(); i++)
-            if (i != context.self.row && context.table.member(i).address().equals(address)) return context.table.member(i);
+            if (i != context.self.row && context.table.member(i).address().equals(address))
+                return context.table.member(i);
         return null;
     }
 }

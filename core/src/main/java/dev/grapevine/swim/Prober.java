@@ -171,7 +171,9 @@ final class Prober {
 
     private long timeout(MemberState state) {
         return context.health.scale(rtt.timeoutNanos(
-                state.rttMicros * 1000L, context.settings.minProbeTimeoutNanos(), context.settings.maxProbeTimeoutNanos()));
+                state.rttMicros * 1000L,
+                context.settings.minProbeTimeoutNanos(),
+                context.settings.maxProbeTimeoutNanos()));
     }
 
     /**
@@ -179,7 +181,8 @@ final class Prober {
      * acks late.
      */
     private long fallbackTimeout(MemberState state, long timeout) {
-        long base = state.phiAccrual == null ? context.settings.probeIntervalNanos() / 2 : state.phiAccrual.timeoutNanos();
+        long base =
+                state.phiAccrual == null ? context.settings.probeIntervalNanos() / 2 : state.phiAccrual.timeoutNanos();
         return Math.max(2 * timeout, context.health.scale(base));
     }
 
@@ -226,7 +229,8 @@ final class Prober {
      */
     private List<Member> chooseRelays(Probe probe) {
         int limit = context.settings.indirectProbes();
-        List<Member> candidates = context.table.sample(CANDIDATES_PER_RELAY * limit, context.self, probe.state, context.random);
+        List<Member> candidates =
+                context.table.sample(CANDIDATES_PER_RELAY * limit, context.self, probe.state, context.random);
         int count = Math.min(limit, candidates.size());
         // Unsigned, so that an unknown detour counts as the longest.
         Comparator<Member> byDetour =
@@ -377,7 +381,9 @@ final class Prober {
 
     private void publishPathBroken(Probe probe, ProbeType type, boolean restored) {
         observe(probe, type, "", ProbeResult.ACK);
-        String reason = restored ? "direct UDP probes succeed again" : "direct UDP probes fail, but indirect or TCP probes succeed";
+        String reason = restored
+                ? "direct UDP probes succeed again"
+                : "direct UDP probes fail, but indirect or TCP probes succeed";
         Evidence evidence = suspicions.evidence(probe.state, probe.observations, reason);
         probe.state.addEvidence(evidence);
         context.publish(new MembershipEvent.PathBroken(probe.state.member, ProbeType.UDP, restored, evidence));

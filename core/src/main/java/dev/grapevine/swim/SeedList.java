@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Joins the cluster through the configured seeds, retrying indefinitely with backoff.
@@ -56,9 +55,7 @@ final class SeedList {
         defaultPort = context.self.member.address().port();
     }
 
-
     // ---- partial views only ----
-
 
     /** Records a packet from this address. A node with a partial view stops retrying that seed. */
     void onPacketFrom(Address address) {
@@ -69,7 +66,8 @@ final class SeedList {
     void retryAll() {
         for (int i = 0; i < seeds.size(); i++) {
             seeds.get(i).responded = false;
-            context.timers.set(new Timer.SeedDue(i), context.nowNanos + context.jittered(context.settings.seedRetryNanos()));
+            context.timers.set(
+                    new Timer.SeedDue(i), context.nowNanos + context.jittered(context.settings.seedRetryNanos()));
         }
     }
 
@@ -144,8 +142,10 @@ final class SeedList {
         contact(seed);
         // Once in a cluster, a missing seed may be in another partition, so back off further than when alone. The first
         // retries are fast, because a packet may be lost, and a busy seed replies through other members.
-        int doublings = Math.min(seed.attempts++ - FAST_ATTEMPTS, context.table.live() > 1 ? MAX_DOUBLINGS : MAX_DOUBLINGS_ALONE);
-        long backoff = doublings < 0 ? context.settings.seedRetryNanos() / 4 : context.settings.seedRetryNanos() << doublings;
+        int doublings = Math.min(
+                seed.attempts++ - FAST_ATTEMPTS, context.table.live() > 1 ? MAX_DOUBLINGS : MAX_DOUBLINGS_ALONE);
+        long backoff =
+                doublings < 0 ? context.settings.seedRetryNanos() / 4 : context.settings.seedRetryNanos() << doublings;
         context.timers.set(new Timer.SeedDue(index), context.nowNanos + context.jittered(backoff));
     }
 

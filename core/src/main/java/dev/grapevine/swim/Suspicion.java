@@ -77,7 +77,8 @@ final class Suspicion {
      */
     static long timeoutNanos(int confirmations, int expected, long minNanos, long maxNanos) {
         if (confirmations < 0 || expected < 0 || minNanos <= 0 || maxNanos < minNanos)
-            throw new IllegalArgumentException("out of range: confirmations=" + confirmations + ", expected=" + expected + ", minNanos=" + minNanos + ", maxNanos=" + maxNanos);
+            throw new IllegalArgumentException("out of range: confirmations=" + confirmations + ", expected=" + expected
+                    + ", minNanos=" + minNanos + ", maxNanos=" + maxNanos);
         if (confirmations >= expected) return minNanos;
         double fraction = Math.log(confirmations + 1.0) / Math.log(expected + 1.0);
         return Math.max(minNanos, (long) (maxNanos - (maxNanos - minNanos) * fraction));

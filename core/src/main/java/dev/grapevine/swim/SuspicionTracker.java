@@ -54,8 +54,9 @@ final class SuspicionTracker {
     void onProbeFailed(MemberState state, List<Observation> observations) {
         Member member = state.member;
         if (!member.isLive()) return;
-        List<String> others =
-                context.health.isHealthy() && !Suspicion.hasResult(observations, ProbeResult.BUSY) ? flakyReporters(state) : List.of();
+        List<String> others = context.health.isHealthy() && !Suspicion.hasResult(observations, ProbeResult.BUSY)
+                ? flakyReporters(state)
+                : List.of();
         Suspicion running = state.suspicion;
         boolean isNew = running == null;
         if (running == null) running = begin(state, member.incarnation(), context.selfName(), observations, null, 0);
@@ -68,16 +69,20 @@ final class SuspicionTracker {
         }
         // The kernel accepts connections even for an overloaded or stopped process, so this one is gone. Forging the
         // RST would require the TCP sequence number.
-        if (!isFirstReporter && Suspicion.hasResult(observations, ProbeResult.REFUSED) && context.health.failureDelayNanos() == 0) {
+        if (!isFirstReporter
+                && Suspicion.hasResult(observations, ProbeResult.REFUSED)
+                && context.health.failureDelayNanos() == 0) {
             declareFailed(state, running, "connection refused: the process is gone");
             return;
         }
-        if (running.confirm(context.selfName(), context.settings.confirmations())) context.disseminate(context.suspicionOf(member));
+        if (running.confirm(context.selfName(), context.settings.confirmations()))
+            context.disseminate(context.suspicionOf(member));
         scheduleTimeout(state, running);
         if (!isNew) return;
         context.send(member.address(), context.suspicionOf(member)); // so that it can refute as soon as it runs
         // Ask others to probe now, so that confirmations or a refutation take round trips instead of probe intervals.
-        for (Member confirmer : context.table.sample(context.settings.confirmations() + 1, context.self, state, context.random))
+        for (Member confirmer :
+                context.table.sample(context.settings.confirmations() + 1, context.self, state, context.random))
             context.send(
                     confirmer.address(),
                     new Message.ConfirmRequest(member.name(), member.generation(), member.incarnation()));
@@ -106,7 +111,8 @@ final class SuspicionTracker {
         if (running != null && member.incarnation() == incarnation) {
             if (!running.confirm(reporter, context.settings.confirmations())) return;
             scheduleTimeout(state, running);
-            context.disseminate(new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops).forwarded());
+            context.disseminate(
+                    new Update.Suspect(member.name(), member.generation(), incarnation, reporter, hops).forwarded());
         } else if (member.isOlderThan(member.generation(), incarnation, Status.SUSPECT))
             begin(state, incarnation, reporter, List.of(), from.address(), hops);
     }
@@ -117,13 +123,13 @@ final class SuspicionTracker {
         if (row < 0) return true; // an unknown reporter counts
         return row != context.self.row
                 && context.table.member(row).status() == Status.ALIVE
-                && context.nowNanos - context.table.state(row).refutedNanos > 10 * context.settings.probeIntervalNanos();
+                && context.nowNanos - context.table.state(row).refutedNanos
+                        > 10 * context.settings.probeIntervalNanos();
     }
 
     private void recordStart(MemberState suspect, String reporter) {
         long from = context.nowNanos - FLAKY_WINDOW_INTERVALS * context.settings.probeIntervalNanos();
-        while (!recent.isEmpty()
-                && (recent.getFirst().atNanos() < from || recent.size() >= MAX_RECENT))
+        while (!recent.isEmpty() && (recent.getFirst().atNanos() < from || recent.size() >= MAX_RECENT))
             recent.removeFirst();
         boolean reliable = reporter.equals(context.selfName()) ? context.health.isHealthy() : isReliable(reporter);
         recent.addLast(new SuspicionStart(context.nowNanos, suspect, reporter, reliable));
@@ -144,8 +150,9 @@ final class SuspicionTracker {
         for (SuspicionStart start : recent) {
             if (start.atNanos() < from || !start.reliable()) continue;
             suspects.add(start.suspect());
-            if (start.suspect() == state && !start.reporter().equals(context.selfName()) && !reporters.contains(start.reporter()))
-                reporters.add(start.reporter());
+            if (start.suspect() == state
+                    && !start.reporter().equals(context.selfName())
+                    && !reporters.contains(start.reporter())) reporters.add(start.reporter());
         }
         boolean isOutlier = suspects.size() <= Math.max(2, live / 10);
         return isOutlier && reporters.size() >= FLAKY_REPORTERS - 1 ? reporters : List.of();
@@ -166,8 +173,10 @@ final class SuspicionTracker {
         state.provenance = context.provenance(state.provenance.from(), hops);
         if (context.health.isSelfPreserving()) suspicion.deferred = true;
         scheduleTimeout(state, suspicion);
-        memberList.publishChange(Kind.SUSPECTED, state, before, evidence(state, suspicion, receivedFrom, hops, cause(state, reporter)));
-        context.disseminate(new Update.Suspect(before.name(), before.generation(), incarnation, reporter, hops).forwarded());
+        memberList.publishChange(
+                Kind.SUSPECTED, state, before, evidence(state, suspicion, receivedFrom, hops, cause(state, reporter)));
+        context.disseminate(
+                new Update.Suspect(before.name(), before.generation(), incarnation, reporter, hops).forwarded());
         if (!context.health.isSelfPreserving()) context.health.onSuspicionStarted(countRecent());
         return suspicion;
     }
@@ -202,7 +211,9 @@ final class SuspicionTracker {
         long deadline = suspicion.deadlineNanos(expected, min, min * context.settings.suspicionMaxMultiplier());
         return suspicion.unreachable
                 ? deadline
-                : Math.max(deadline, suspicion.startedNanos + BUSY_GRACE_INTERVALS * context.settings.probeIntervalNanos());
+                : Math.max(
+                        deadline,
+                        suspicion.startedNanos + BUSY_GRACE_INTERVALS * context.settings.probeIntervalNanos());
     }
 
     void expire(String name) {
@@ -258,9 +269,9 @@ final class SuspicionTracker {
                 confirmers.add(confirmer);
         List<FailureReport.Probe> probes = new ArrayList<>();
         for (Observation observation : suspicion.observations)
-            probes.add(new FailureReport.Probe(observation.type(), observation.result(), observation.durationNanos() / 1_000_000));
-        long silentMillis =
-                state.ackedNanos < 0 ? 0 : Math.max(1, (context.nowNanos - state.ackedNanos) / 1_000_000);
+            probes.add(new FailureReport.Probe(
+                    observation.type(), observation.result(), observation.durationNanos() / 1_000_000));
+        long silentMillis = state.ackedNanos < 0 ? 0 : Math.max(1, (context.nowNanos - state.ackedNanos) / 1_000_000);
         FailureReport report =
                 new FailureReport(context.selfName(), confirmers, probes, context.health.score(), silentMillis);
         fail(state, before.incarnation(), evidence(state, suspicion, null, 0, reason));
@@ -329,18 +340,22 @@ final class SuspicionTracker {
                 ? " without ever having received an ack"
                 : " after " + report.silentMillis() + " ms of silence";
         String reason = report.reporter() + " declared it failed" + silence;
-        return memberList.evidence(member, report.reporter(), from.address(), claim.hops(), reason)
+        return memberList
+                .evidence(member, report.reporter(), from.address(), claim.hops(), reason)
                 .withProbes(report.confirmers(), observations, report.localHealth());
     }
 
     /** Returns the evidence from this node's own probes of a member. */
     Evidence evidence(MemberState state, List<Observation> observations, String reason) {
-        return memberList.evidence(state.member, context.selfName(), null, 0, reason)
+        return memberList
+                .evidence(state.member, context.selfName(), null, 0, reason)
                 .withProbes(List.of(), observations, context.health.score());
     }
 
-    private Evidence evidence(MemberState state, Suspicion suspicion, @Nullable Address receivedFrom, int hops, String reason) {
-        return memberList.evidence(state.member, suspicion.reporter(), receivedFrom, hops, reason)
+    private Evidence evidence(
+            MemberState state, Suspicion suspicion, @Nullable Address receivedFrom, int hops, String reason) {
+        return memberList
+                .evidence(state.member, suspicion.reporter(), receivedFrom, hops, reason)
                 .withProbes(suspicion.confirmers(), suspicion.observations, context.health.score());
     }
 
@@ -353,7 +368,9 @@ final class SuspicionTracker {
         // At most one such probe per half interval, however many members have failed.
         long earliestNanos = reconnectedNanos + context.settings.probeIntervalNanos() / 2;
         if (context.nowNanos < earliestNanos) {
-            context.timers.set(new Timer.ReconnectDue(name), earliestNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
+            context.timers.set(
+                    new Timer.ReconnectDue(name),
+                    earliestNanos + context.random.nextLong(context.settings.probeIntervalNanos()));
             return;
         }
         reconnectedNanos = context.nowNanos;
@@ -380,7 +397,8 @@ final class SuspicionTracker {
             deferred++;
             scheduleCheck(
                     state,
-                    context.random.nextLong(context.settings.probeIntervalNanos())); // spreads the probes over one interval
+                    context.random.nextLong(
+                            context.settings.probeIntervalNanos())); // spreads the probes over one interval
         }
         context.health.endSelfPreservation(deferred);
     }

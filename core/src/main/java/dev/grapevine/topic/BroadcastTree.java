@@ -3,10 +3,10 @@ package dev.grapevine.topic;
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.MemberSnapshot;
-import dev.grapevine.topic.TopicMessage.Available;
-import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicContext.MessageId;
 import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Urgency;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,8 @@ final class BroadcastTree {
     private static final long MAX_LAG_NANOS = 3_000_000_000L;
     private static final int MAX_PLANNED = 1_000; // members; precomputing a larger tree takes too long
     private static final int BACKFILL = 16; // best-effort messages to request before one that was missing
-    private static final int STALL_THRESHOLD = 16; // missing messages at the end of a burst: more than one lost packet holds
+    private static final int STALL_THRESHOLD =
+            16; // missing messages at the end of a burst: more than one lost packet holds
     private static final int OPTIMIZE_HOPS = 2; // a link that saves this many hops is grafted
 
     private final TopicContext context;
@@ -29,7 +30,8 @@ final class BroadcastTree {
     private List<String> names = List.of(); // of these
     private int[][] links = {}; // between these
 
-    BroadcastTree(TopicContext context, LargeMessages largeMessages, MessageStore store, GapRepair gapRepair, Sender sender) {
+    BroadcastTree(
+            TopicContext context, LargeMessages largeMessages, MessageStore store, GapRepair gapRepair, Sender sender) {
         this.context = context;
         this.largeMessages = largeMessages;
         this.store = store;
@@ -62,7 +64,8 @@ final class BroadcastTree {
         }
         if (log == null) {
             if (expired || context.isLocal(publisher)) return null; // forged
-            if (payload.requested() && publishedNanos <= context.evictedBeforeNanos) return null; // perhaps delivered before
+            if (payload.requested() && publishedNanos <= context.evictedBeforeNanos)
+                return null; // perhaps delivered before
             log = open(publisher, sequence, publishedNanos, from);
         }
         boolean requested = payload.requested();
@@ -77,7 +80,8 @@ final class BroadcastTree {
         }
         if (expired || log.isReliable() && log.low > 0 && sequence > log.low + PublisherLog.MAX_AHEAD) return null;
         if (requested) gapRepair.onResponse(log, sequence, from);
-        if (requested && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
+        if (requested
+                && (publishedNanos <= log.sinceNanos || !log.isReliable() && publishedNanos < context.joinedNanos)) {
             store.skip(log, sequence); // messages from before this node joined are not a loss
             return null;
         }
@@ -87,7 +91,8 @@ final class BroadcastTree {
             log.pushedNanos = context.nowNanos;
             // Small messages are late because of queueing, and waiting longer for them would only add latency.
             boolean byStream = payload.bytes().length > context.node().maxDatagramBytes();
-            long waited = byStream && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
+            long waited =
+                    byStream && missing != null ? Math.min(MAX_LAG_NANOS, context.nowNanos - missing.sinceNanos) : 0;
             log.lagNanos = Math.max(waited, log.lagNanos * 7 / 8);
         }
         if (!requested && !isStraggler(log, from) || missing != null && missing.graft) {
@@ -97,8 +102,8 @@ final class BroadcastTree {
         }
         long before = log.highest;
         log.markSeen(sequence);
-        PublisherLog.Retained message =
-                new PublisherLog.Retained(payload.bytes(), payload.content(), hops, from, !requested, publishedNanos, context.nowNanos);
+        PublisherLog.Retained message = new PublisherLog.Retained(
+                payload.bytes(), payload.content(), hops, from, !requested, publishedNanos, context.nowNanos);
         if (missing != null) for (Address announcer : missing.announcers) message.addHolder(announcer);
         store.retain(log, sequence, message);
         store.deliver(log, sequence);
@@ -186,7 +191,8 @@ final class BroadcastTree {
     }
 
     private void announceNow(Address peer, PublisherLog log, long sequence, PublisherLog.Retained message) {
-        context.send(peer, new TopicMessage.Announce(Urgency.LAZY, List.of(new Available(log.key, sequence, message.hops))));
+        context.send(
+                peer, new TopicMessage.Announce(Urgency.LAZY, List.of(new Available(log.key, sequence, message.hops))));
     }
 
     // ---- graft and prune
@@ -287,7 +293,8 @@ final class BroadcastTree {
             largeMessages.addHolder(from, available.hops(), message);
         }
         if (urgency == Urgency.ACK_NEEDED) sender.ackNow(log, from, available.sequence());
-        else if (message != null && !log.local && context.neighbors.contains(from)) optimize(log, from, available, message);
+        else if (message != null && !log.local && context.neighbors.contains(from))
+            optimize(log, from, available, message);
     }
 
     private void onMissing(@Nullable PublisherLog log, Address from, Urgency urgency, MessageId id, int hops) {

@@ -2,10 +2,10 @@ package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.topic.TopicMessage.Gone;
-import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicContext.MessageId;
 import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.topic.TopicMessage.Gone;
+import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.wire.Hash;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,7 +56,8 @@ final class GapRepair {
     private final LinkedHashMap<MessageId, Missing> missing = new LinkedHashMap<>();
     private final LinkedHashMap<Long, Long> grafting = new LinkedHashMap<>(); // when a graft was sent, by publisher
     private final LinkedHashMap<Long, LossReport> lossReports = new LinkedHashMap<>();
-    private final LinkedHashMap<Long, CatchUpRequest> catchUps = new LinkedHashMap<>(); // the last catch-up request per publisher
+    private final LinkedHashMap<Long, CatchUpRequest> catchUps =
+            new LinkedHashMap<>(); // the last catch-up request per publisher
     private long comparedNanos = Long.MIN_VALUE / 2;
     private int backoffShift; // consecutive comparisons that found nothing
     private long progressWhenCompared = -1;
@@ -92,7 +93,8 @@ final class GapRepair {
         if (known != null && known.requestedFrom != null) return false;
         Long first = grafting.get(id.publisher());
         // The pending graft will bring this message too.
-        if (first != null && context.nowNanos - first < context.adaptiveTimeout(context.settings.retryNanos())) return false;
+        if (first != null && context.nowNanos - first < context.adaptiveTimeout(context.settings.retryNanos()))
+            return false;
         Missing entry = addMissing(id, from, context.settings.retryNanos());
         if (entry == null) return false;
         if (grafting.size() > MAX_GRAFTS) grafting.pollFirstEntry();
@@ -114,7 +116,8 @@ final class GapRepair {
         if (entry == null) return;
         // The response may be in flight. If not, the timer retries.
         boolean justRequested = entry.requestedFrom != null
-                && context.nowNanos - entry.requestedNanos < context.adaptiveTimeout(context.settings.requestNanos() / 2);
+                && context.nowNanos - entry.requestedNanos
+                        < context.adaptiveTimeout(context.settings.requestNanos() / 2);
         if (!justRequested) request(id, id.sequence(), entry, from, graft && context.neighbors.contains(from));
     }
 
@@ -166,7 +169,8 @@ final class GapRepair {
         Address nearest = entry.announcers.getFirst();
         if (entry.attempts > 0) return nearest;
         if (parent != null && entry.announcers.contains(parent)) return parent;
-        for (Address announcer : entry.announcers) if (context.rttNanos(announcer) < context.rttNanos(nearest)) nearest = announcer;
+        for (Address announcer : entry.announcers)
+            if (context.rttNanos(announcer) < context.rttNanos(nearest)) nearest = announcer;
         return nearest;
     }
 
@@ -212,7 +216,10 @@ final class GapRepair {
     void onResponse(PublisherLog log, long sequence, Address from) {
         long publisher = log.key;
         CatchUpRequest catchUp = catchUps.get(publisher);
-        if (catchUp != null && catchUp.top() > catchUp.last() && sequence > catchUp.last() - CATCH_UP_BATCH / 4 && from.equals(catchUp.peer()))
+        if (catchUp != null
+                && catchUp.top() > catchUp.last()
+                && sequence > catchUp.last() - CATCH_UP_BATCH / 4
+                && from.equals(catchUp.peer()))
             catchUp(from, new Watermark(publisher, catchUp.top()), log, catchUp.last());
         Missing entry = missing.get(new MessageId(publisher, sequence));
         if (entry != null && entry.attempts == 1 && from.equals(entry.requestedFrom))
@@ -262,7 +269,8 @@ final class GapRepair {
      * no two nodes ever have the same messages.
      */
     void refreshDigest() {
-        if (context.nowNanos < digestUntilNanos || context.nowNanos - digestNanos < context.settings.settleNanos() / 8) return;
+        if (context.nowNanos < digestUntilNanos || context.nowNanos - digestNanos < context.settings.settleNanos() / 8)
+            return;
         digestNanos = context.nowNanos;
         digestUntilNanos = Long.MAX_VALUE;
         long hash = 0;
@@ -338,14 +346,19 @@ final class GapRepair {
         if (early.isEmpty() && !catchingUp || member == null) return;
         if (member.isLive()) sendWatermarks(member.address(), early);
         long waitNanos = Math.min(2 * due.waitNanos(), context.settings.compareNanos() / 8);
-        context.timers.set(new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), context.nowNanos + due.waitNanos());
+        context.timers.set(
+                new Timer.Remind(due.member(), due.sinceNanos(), waitNanos), context.nowNanos + due.waitNanos());
     }
 
     /** Sends a peer this node's high-water marks for these logs. */
     void sendWatermarks(Address to, List<PublisherLog> feeds) {
         List<Watermark> watermarks = new ArrayList<>();
         for (PublisherLog log : feeds) watermarks.add(new Watermark(log.key, watermark(log)));
-        context.send(to, watermarks, Math.max(1, (context.node().maxDatagramBytes() - 8) / 18), TopicMessage.Watermarks::new);
+        context.send(
+                to,
+                watermarks,
+                Math.max(1, (context.node().maxDatagramBytes() - 8) / 18),
+                TopicMessage.Watermarks::new);
     }
 
     void onWatermark(Address from, Watermark remote) {
@@ -366,8 +379,11 @@ final class GapRepair {
         long end = low;
         long rangeStart = -1;
         long last = Math.min(remote.top(), low + PublisherLog.MAX_AHEAD);
-        for (long sequence = low + 1; sequence <= last + 1 && (wanted < CATCH_UP_BATCH || rangeStart >= 0); sequence++) {
-            boolean isMissing = sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.above.contains(sequence));
+        for (long sequence = low + 1;
+                sequence <= last + 1 && (wanted < CATCH_UP_BATCH || rangeStart >= 0);
+                sequence++) {
+            boolean isMissing =
+                    sequence <= last && wanted < CATCH_UP_BATCH && (log == null || !log.above.contains(sequence));
             if (isMissing) {
                 wanted++;
                 end = sequence;

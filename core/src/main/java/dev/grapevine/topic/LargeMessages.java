@@ -5,8 +5,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.topic.TopicContext.Task;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
-import dev.grapevine.transfer.TransferMessage;
 import dev.grapevine.transfer.ContentTransfer;
+import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -124,7 +124,8 @@ final class LargeMessages implements ContentTransfer.Owner {
     long completeUpTo(PublisherLog log) {
         long completeUpTo = log.low;
         for (List<Waiting> waiters : fetching.values())
-            for (Waiting waiter : waiters) if (waiter.log() == log) completeUpTo = Math.min(completeUpTo, waiter.sequence() - 1);
+            for (Waiting waiter : waiters)
+                if (waiter.log() == log) completeUpTo = Math.min(completeUpTo, waiter.sequence() - 1);
         return completeUpTo;
     }
 
@@ -186,7 +187,8 @@ final class LargeMessages implements ContentTransfer.Owner {
         long untilNanos = context.nowNanos;
         for (Waiting waiter : fetching.getOrDefault(content.id(), List.of())) {
             PublisherLog.Retained message = waiter.message();
-            if (message != null) untilNanos = Math.max(untilNanos, message.publishedNanos + waiter.log.publisher.windowNanos());
+            if (message != null)
+                untilNanos = Math.max(untilNanos, message.publishedNanos + waiter.log.publisher.windowNanos());
             completed.add(new Completed(waiter.log, waiter.sequence, true));
         }
         store(content, untilNanos);
@@ -194,7 +196,8 @@ final class LargeMessages implements ContentTransfer.Owner {
 
     private void onLost(ContentId id, List<Completed> completed) {
         transfers.cancel(id, context.nowNanos);
-        for (Waiting waiter : fetching.getOrDefault(id, List.of())) completed.add(new Completed(waiter.log, waiter.sequence, false));
+        for (Waiting waiter : fetching.getOrDefault(id, List.of()))
+            completed.add(new Completed(waiter.log, waiter.sequence, false));
         fetching.remove(id);
     }
 

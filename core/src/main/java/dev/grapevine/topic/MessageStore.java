@@ -17,7 +17,8 @@ final class MessageStore {
 
     private final TopicContext context;
     private final LargeMessages largeMessages;
-    private final ArrayDeque<PublisherLog> arrivals = new ArrayDeque<>(); // the log of each retained message, oldest first
+    private final ArrayDeque<PublisherLog> arrivals =
+            new ArrayDeque<>(); // the log of each retained message, oldest first
     private int evictedEarly; // of these, messages evicted out of arrival order
     long retainedBytes;
 
@@ -42,7 +43,8 @@ final class MessageStore {
                 break;
             }
         }
-        PublisherLog log = new PublisherLog(publisher, context.isLocal(publisher), context.nowNanos, publishedNanos, context.evictedBeforeNanos);
+        PublisherLog log = new PublisherLog(
+                publisher, context.isLocal(publisher), context.nowNanos, publishedNanos, context.evictedBeforeNanos);
         context.logs.put(log.key, log);
         context.setNoLater(Task.SWEEP, context.nowNanos + TopicContext.SWEEP_NANOS);
         return log;
@@ -72,10 +74,12 @@ final class MessageStore {
         // Messages older than an expired one have expired everywhere. When memory runs out, FIFO topics must skip them
         // too.
         boolean skipGap = expired ? log.isReliable() : log.isFifo();
-        if (skipGap && sequence > log.low + 1 && sequence <= log.low + PublisherLog.MAX_AHEAD) skipBefore(log, sequence);
+        if (skipGap && sequence > log.low + 1 && sequence <= log.low + PublisherLog.MAX_AHEAD)
+            skipBefore(log, sequence);
         PublisherLog.Retained evicted = log.retained.get(sequence);
         if (evicted == null) return;
-        if (evicted.content != null && largeMessages.cancel(log, sequence, evicted.content)) onContentLost(log, sequence);
+        if (evicted.content != null && largeMessages.cancel(log, sequence, evicted.content))
+            onContentLost(log, sequence);
         log.retained.remove(sequence);
         log.onEvicted(evicted.publishedNanos, evicted.suspendedNanos);
         retainedBytes -= evicted.bytes.length + OVERHEAD_BYTES;
@@ -128,7 +132,8 @@ final class MessageStore {
         byte[] bytes = largeMessages.bytes(log, sequence, message);
         if (bytes == null) return false;
         if (!log.local) context.delivered++;
-        context.publish(new TopicEvent.Delivered(log.publisher, sequence, bytes, message.from, message.hops, context.nowNanos));
+        context.publish(
+                new TopicEvent.Delivered(log.publisher, sequence, bytes, message.from, message.hops, context.nowNanos));
         return true;
     }
 
@@ -181,7 +186,8 @@ final class MessageStore {
      */
     void onSuspend(long nanos) {
         for (PublisherLog log : context.logs.values()) {
-            for (PublisherLog.Retained message : log.retained.values()) message.suspendedNanos = Math.max(0, message.suspendedNanos + nanos);
+            for (PublisherLog.Retained message : log.retained.values())
+                message.suspendedNanos = Math.max(0, message.suspendedNanos + nanos);
             if (nanos > 0 && log.hasUnackedLocal()) continue; // stays in anti-entropy, so that others learn of it
             log.suspendedNanos = Math.max(0, log.suspendedNanos + nanos);
             log.evictedSuspendedNanos = Math.max(0, log.evictedSuspendedNanos + nanos);
@@ -195,16 +201,21 @@ final class MessageStore {
         long next = Long.MAX_VALUE;
         for (PublisherLog log : List.copyOf(context.logs.values())) next = Math.min(next, sweep(log));
         largeMessages.sweep();
-        context.peers.entrySet().removeIf(entry -> entry.getValue().isIdle() && !context.neighbors.contains(entry.getKey()));
+        context.peers
+                .entrySet()
+                .removeIf(entry -> entry.getValue().isIdle() && !context.neighbors.contains(entry.getKey()));
         if (!largeMessages.isEmpty() || !context.neighbors.containsAll(context.peers.keySet())) next = context.nowNanos;
-        if (next != Long.MAX_VALUE) context.setNoLater(Task.SWEEP, Math.max(next, context.nowNanos + TopicContext.SWEEP_NANOS));
+        if (next != Long.MAX_VALUE)
+            context.setNoLater(Task.SWEEP, Math.max(next, context.nowNanos + TopicContext.SWEEP_NANOS));
     }
 
     /** Sweeps one log and returns when it needs the next sweep. */
     private long sweep(PublisherLog log) {
         long windowNanos = log.publisher.windowNanos();
         long next = Long.MAX_VALUE;
-        for (Map.Entry<Long, PublisherLog.Retained> first; (first = log.retained.firstEntry()) != null; evictEarly(log, true)) {
+        for (Map.Entry<Long, PublisherLog.Retained> first;
+                (first = log.retained.firstEntry()) != null;
+                evictEarly(log, true)) {
             long untilNanos = first.getValue().publishedNanos - first.getValue().suspendedNanos + windowNanos;
             if (context.nowNanos < untilNanos) {
                 next = untilNanos;

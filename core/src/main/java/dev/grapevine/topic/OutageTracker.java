@@ -61,8 +61,8 @@ final class OutageTracker {
             behindNanos = outageEndNanos - outageStartNanos + Math.min(gapNanos, -CATCH_UP_FACTOR * gapNanos);
         outageStartNanos = context.nowNanos - nanos - Math.max(0, behindNanos);
         outageEndNanos = context.nowNanos;
-        if (outageEndNanos - outageStartNanos >= context.settings.compareNanos() && context.joinedNanos != Long.MAX_VALUE)
-            reportMissed();
+        if (outageEndNanos - outageStartNanos >= context.settings.compareNanos()
+                && context.joinedNanos != Long.MAX_VALUE) reportMissed();
     }
 
     /** Handles a peer that has evicted the publishers whose newest message is older than {@code nanos}. */
@@ -98,9 +98,11 @@ final class OutageTracker {
         if (outage != null) outageNanos = context.nowNanos - outage.sinceNanos;
         else if (kind == Kind.JOINED && context.joinedNanos != Long.MAX_VALUE)
             outageNanos = Math.min(
-                    context.nowNanos - context.joinedNanos, (context.node().epochMillis() - member.generation()) * 1_000_000);
+                    context.nowNanos - context.joinedNanos,
+                    (context.node().epochMillis() - member.generation()) * 1_000_000);
         if (outageNanos < context.settings.compareNanos()) return;
-        if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < MINUTE_NANOS) onOutage(outageNanos);
+        if (!member.name().equals(lastReturned) && context.nowNanos - lastReturnedNanos < MINUTE_NANOS)
+            onOutage(outageNanos);
         lastReturned = member.name();
         lastReturnedNanos = context.nowNanos;
     }
@@ -112,6 +114,7 @@ final class OutageTracker {
      */
     private void scheduleReminder(Member member, long sinceNanos) {
         if (sinceNanos < ackedBeforeSuspendNanos) sinceNanos -= MINUTE_NANOS;
-        context.timers.set(new Timer.Remind(member.name(), sinceNanos, context.settings.settleNanos()), context.nowNanos);
+        context.timers.set(
+                new Timer.Remind(member.name(), sinceNanos, context.settings.settleNanos()), context.nowNanos);
     }
 }

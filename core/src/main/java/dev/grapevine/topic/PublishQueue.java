@@ -41,7 +41,8 @@ final class PublishQueue {
     private final LargeMessages largeMessages;
     private final MessageStore store;
     private final BroadcastTree tree;
-    private final Map<PublisherId, LocalTopic> topics = new LinkedHashMap<>(); // by topic and settings, for any generation
+    private final Map<PublisherId, LocalTopic> topics =
+            new LinkedHashMap<>(); // by topic and settings, for any generation
     private final Set<LocalTopic> busy = new LinkedHashSet<>(); // those with waiting messages
     // By publisher key: the sequence at which the publisher wants a delivery report.
     private final LinkedHashMap<Long, Long> inquired = new LinkedHashMap<>();
@@ -62,7 +63,8 @@ final class PublishQueue {
                 new PublisherId(publish.topic(), context.self, 0, guarantee, reliable ? publish.retentionMillis() : 0);
         long bytes = publish.bytes().length;
         if (queued >= MAX_QUEUED || queued > 0 && queuedBytes + bytes > MAX_QUEUED_BYTES) {
-            String reason = "cannot publish to " + publisher.topic() + ": the publish queue is full (" + queued + " messages, " + queuedBytes + " bytes); retry when earlier messages are accepted";
+            String reason = "cannot publish to " + publisher.topic() + ": the publish queue is full (" + queued
+                    + " messages, " + queuedBytes + " bytes); retry when earlier messages are accepted";
             context.effects.add(new Effect.Reject<>(command, reason));
             return;
         }
@@ -100,7 +102,8 @@ final class PublishQueue {
         byte[] bytes = large == null ? next.publish.bytes() : new byte[0];
         ContentId id = large == null ? null : large.id();
         Address self = context.node().self().address();
-        store.retain(log, sequence, new PublisherLog.Retained(bytes, id, 0, self, true, context.nowNanos, context.nowNanos));
+        store.retain(
+                log, sequence, new PublisherLog.Retained(bytes, id, 0, self, true, context.nowNanos, context.nowNanos));
         context.published++;
         context.effects.add(new Effect.Complete<>(next.command, new TopicCommand.Published(log.publisher, sequence)));
         store.deliver(log, sequence);
@@ -109,7 +112,8 @@ final class PublishQueue {
     }
 
     private @Nullable LocalTopic nextReady() {
-        for (LocalTopic topic : busy) if (isReady(topic, topic.queued.getFirst().publish.bytes().length)) return topic;
+        for (LocalTopic topic : busy)
+            if (isReady(topic, topic.queued.getFirst().publish.bytes().length)) return topic;
         context.setIfUnset(Task.DRAIN, context.nowNanos + context.settings.ackNanos());
         return null;
     }
@@ -129,7 +133,8 @@ final class PublishQueue {
                     || link.bytesInFlight + (large ? 0 : bytes) > Sender.WINDOW_BYTES / 2) return false;
         }
         // The first message builds the tree. Without this wait, the next ones would be announced one by one.
-        return anyChild || context.nowNanos - topic.firstNanos >= context.adaptiveTimeout(16 * context.settings.retryNanos());
+        return anyChild
+                || context.nowNanos - topic.firstNanos >= context.adaptiveTimeout(16 * context.settings.retryNanos());
     }
 
     /** Switches to a new generation, after this node's was superseded or used by another process. */
@@ -157,13 +162,17 @@ final class PublishQueue {
 
     void countDeliveries(long command, TopicCommand.CountDeliveries request) {
         LocalTopic topic = topics.get(request.publisher().withGeneration(0));
-        if (topic == null || !topic.log.publisher.equals(request.publisher()) || !topic.log.retained.containsKey(request.sequence())) {
-            context.effects.add(new Effect.Reject<>(command, "message " + request.sequence() + " is no longer retained"));
+        if (topic == null
+                || !topic.log.publisher.equals(request.publisher())
+                || !topic.log.retained.containsKey(request.sequence())) {
+            context.effects.add(
+                    new Effect.Reject<>(command, "message " + request.sequence() + " is no longer retained"));
             return;
         }
         int received = 1;
         for (long low : topic.reported.values()) if (low >= request.sequence()) received++;
-        context.effects.add(new Effect.Complete<>(command, new Delivery(request.sequence(), received, context.liveMembers)));
+        context.effects.add(
+                new Effect.Complete<>(command, new Delivery(request.sequence(), received, context.liveMembers)));
         if (received >= context.liveMembers || context.nowNanos < topic.inquireNanos) return;
         topic.inquireNanos = context.nowNanos + context.settings.retryNanos();
         context.effects.add(new Effect.Broadcast<>(new TopicMessage.Inquire(topic.log.key, request.sequence())));

@@ -268,7 +268,8 @@ final class PublisherLog {
     long firstUnknown(Address peer, long first, long last) {
         Link link = linkOrNull(peer);
         if (link != null) first = link.firstUnknown(first);
-        for (Retained message; first <= last && (message = retained.get(first)) != null && message.isHeldBy(peer); ) first++;
+        for (Retained message; first <= last && (message = retained.get(first)) != null && message.isHeldBy(peer); )
+            first++;
         return first;
     }
 

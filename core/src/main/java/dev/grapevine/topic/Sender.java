@@ -1,13 +1,13 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.core.Address;
+import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
 import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.topic.TopicMessage.Urgency;
-import dev.grapevine.topic.TopicContext.Task;
-import dev.grapevine.topic.TopicContext.MessageId;
-import dev.grapevine.topic.TopicContext.Timer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,10 +55,14 @@ final class Sender {
         PublisherLog.Link treeLink = requested ? null : log.linkOrNull(to);
         PublisherId publisher = treeLink != null && treeLink.hasAcked() ? null : log.publisher;
         int age = context.ageMillis(message.publishedNanos - message.suspendedNanos);
-        context.send(to, new Payload(log.key, publisher, sequence, message.hops, age, requested, message.bytes, message.content));
+        context.send(
+                to,
+                new Payload(
+                        log.key, publisher, sequence, message.hops, age, requested, message.bytes, message.content));
         if (requested) return;
         long due = context.nowNanos
-                + context.adaptiveTimeout(log.isReliable() ? context.settings.retryNanos() : context.settings.graftNanos())
+                + context.adaptiveTimeout(
+                        log.isReliable() ? context.settings.retryNanos() : context.settings.graftNanos())
                 + tcpAllowanceNanos(message);
         PeerLink link = context.peer(to);
         link.push(new PeerLink.InFlight(log.key, sequence, message.bytes.length, context.nowNanos, due));
@@ -72,15 +76,18 @@ final class Sender {
 
     // Returns the extra timeout for a message that goes over TCP, which retransmits by itself.
     private long tcpAllowanceNanos(PublisherLog.Retained message) {
-        return message.bytes.length <= context.node().maxDatagramBytes() ? 0 : 5_000_000_000L + message.bytes.length * 4_000L;
+        return message.bytes.length <= context.node().maxDatagramBytes()
+                ? 0
+                : 5_000_000_000L + message.bytes.length * 4_000L;
     }
 
     /** Sends the requested messages that are retained, within the per-peer rate limit. */
     void serve(PublisherLog log, Address to, long first, long last) {
         long evictedUpTo = log.evictedUpTo(first);
         if (log.isReliable() && first <= evictedUpTo)
-            context.send(to, new TopicMessage.Gone(log.publisher, evictedUpTo, context.ageMillis(log.evictedNanos), (int)
-                    Math.min(Integer.MAX_VALUE, log.evictedSuspendedNanos / 1_000_000)));
+            context.send(
+                    to, new TopicMessage.Gone(log.publisher, evictedUpTo, context.ageMillis(log.evictedNanos), (int)
+                            Math.min(Integer.MAX_VALUE, log.evictedSuspendedNanos / 1_000_000)));
         PeerLink link = context.peer(to);
         int served = 0;
         long bytes = 0;
@@ -95,10 +102,11 @@ final class Sender {
             // The message is already in flight: the request crossed it or is a duplicate.
             long responseNanos = context.withDelay(context.settings.requestNanos() / 2) + tcpAllowanceNanos(message);
             PeerLink.InFlight pending = link.newest(log.key, sequence, sequence);
-            boolean pushed =
-                    pending != null && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackNanos() / 2);
+            boolean pushed = pending != null
+                    && context.nowNanos - pending.sentNanos < context.withDelay(context.settings.ackNanos() / 2);
             if (pushed || link.wasServed(log.key, sequence, context.nowNanos - responseNanos)) continue;
-            if (!link.tryServe(message.bytes.length, WINDOW_BYTES, context.settings.retryNanos(), context.nowNanos)) return;
+            if (!link.tryServe(message.bytes.length, WINDOW_BYTES, context.settings.retryNanos(), context.nowNanos))
+                return;
             push(log, sequence, message, to, true);
             if (pending != null) pending.retransmitted = true;
             link.markServed(log.key, sequence, context.nowNanos);
@@ -192,7 +200,9 @@ final class Sender {
     void flushAcks() {
         for (PeerLink link : context.peers.values()) {
             if (link.acksDue.isEmpty()) continue;
-            if (link.unackedReliable >= BURST_MESSAGES && link.unackedReliable < MAX_UNACKED && link.ackDeferrals++ < MAX_ACK_DEFERRALS) {
+            if (link.unackedReliable >= BURST_MESSAGES
+                    && link.unackedReliable < MAX_UNACKED
+                    && link.ackDeferrals++ < MAX_ACK_DEFERRALS) {
                 context.setIfUnset(Task.FLUSH_ACKS, context.nowNanos + context.settings.ackNanos());
                 continue;
             }
@@ -208,8 +218,9 @@ final class Sender {
     private static Acked acked(PublisherLog log) {
         if (!log.isReliable()) return new Acked(log.key, log.highest, List.of());
         if (log.above.isEmpty()) return new Acked(log.key, log.low, List.of());
-        List<Long> newest =
-                log.above.reversed().stream().limit(TopicMessage.MAX_SELECTIVE_ACKS).toList();
+        List<Long> newest = log.above.reversed().stream()
+                .limit(TopicMessage.MAX_SELECTIVE_ACKS)
+                .toList();
         return new Acked(log.key, log.low, newest.reversed());
     }
 
@@ -234,7 +245,9 @@ final class Sender {
         for (long other : acked.selective()) {
             PublisherLog.Retained message = log.retained.get(other);
             if (message != null) message.addHolder(from);
-            else if (!log.local && !log.hasSeen(other) && (!log.isReliable() || other <= log.low + PublisherLog.MAX_AHEAD))
+            else if (!log.local
+                    && !log.hasSeen(other)
+                    && (!log.isReliable() || other <= log.low + PublisherLog.MAX_AHEAD))
                 gapRepair.addMissing(new MessageId(log.key, other), from, context.settings.graftNanos());
         }
     }
@@ -259,9 +272,11 @@ final class Sender {
                 announced.add(new Available(log.key, pending.sequence, message == null ? 0 : message.hops));
                 pending.attempts++;
                 pending.dueNanos = context.nowNanos
-                        + (context.adaptiveTimeout(context.settings.retryNanos()) << Math.clamp(pending.attempts - 3, 0, 5));
+                        + (context.adaptiveTimeout(context.settings.retryNanos())
+                                << Math.clamp(pending.attempts - 3, 0, 5));
                 // A child that acks other messages has only lost this one.
-                boolean isSilent = context.nowNanos - link.ackedNanos >= context.adaptiveTimeout(context.settings.retryNanos());
+                boolean isSilent =
+                        context.nowNanos - link.ackedNanos >= context.adaptiveTimeout(context.settings.retryNanos());
                 if (pending.attempts >= 5 && isSilent) link.lagging = true;
             }
             next = Math.min(next, pending.dueNanos);

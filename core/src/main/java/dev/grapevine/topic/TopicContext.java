@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopicContext {
     private static final long MAX_DELAY_NANOS = 2_000_000_000L;
-    private static final int MAX_DELAY_MULTIPLE = 5; // hops of delay to allow for; beyond that, a message is requested too early
+    private static final int MAX_DELAY_MULTIPLE =
+            5; // hops of delay to allow for; beyond that, a message is requested too early
     private static final long MIN_DELAY_WINDOW_NANOS = 10_000_000_000L;
     private static final long RESUME_NANOS = 1_000_000_000L;
     static final int WITNESSES = 3;
@@ -49,7 +50,7 @@ final class TopicContext {
 
     final String self;
     final TopicSettings settings;
-final Topology topology;
+    final Topology topology;
     final Timers<Timer> timers = new Timers<>();
     final LinkedHashMap<Long, PublisherLog> logs = new LinkedHashMap<>(); // least recently used first
     final Set<Address> neighbors = new LinkedHashSet<>();
@@ -79,7 +80,7 @@ final Topology topology;
         this.self = self;
         this.generation = Math.max(1, generation);
         this.settings = settings;
-topology = Topology.of(self, settings);
+        topology = Topology.of(self, settings);
     }
 
     void begin(ProtocolContext node, List<Effect<TopicMessage>> effects) {
@@ -234,8 +235,7 @@ topology = Topology.of(self, settings);
      */
     int congestionWindow(int max) {
         long queued = Math.max(0, delayNanos - Math.min(minDelayNanos, previousMinDelayNanos));
-        return (int)
-                Math.max(Math.min(max, MIN_WINDOW), max * settings.ackNanos() / (settings.ackNanos() + queued));
+        return (int) Math.max(Math.min(max, MIN_WINDOW), max * settings.ackNanos() / (settings.ackNanos() + queued));
     }
 
     /** Returns {@code nanos} plus the current delay. */

@@ -8,17 +8,16 @@ import dev.grapevine.membership.MembershipEvent.SelfChanged;
 import dev.grapevine.protocol.Protocol;
 import dev.grapevine.protocol.ProtocolContext;
 import dev.grapevine.protocol.SequenceRange;
+import dev.grapevine.topic.TopicContext.MessageId;
+import dev.grapevine.topic.TopicContext.Task;
+import dev.grapevine.topic.TopicContext.Timer;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
-import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicMessage.Urgency;
-import dev.grapevine.topic.TopicContext.Task;
-import dev.grapevine.topic.TopicContext.MessageId;
-import dev.grapevine.topic.TopicContext.Timer;
+import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.transfer.TransferMessage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Pub/sub over epidemic broadcast trees (Plumtree: Leitão, Pereira, Rodrigues, SRDS 2007), with one tree per publisher
@@ -50,7 +49,7 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     private final Sender sender;
     private final BroadcastTree tree;
     private final PublishQueue publishQueue;
-    
+
     private final OutageTracker outages;
 
     /**
@@ -68,7 +67,6 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         sender = new Sender(context, gapRepair);
         tree = new BroadcastTree(context, largeMessages, store, gapRepair, sender);
         publishQueue = new PublishQueue(context, largeMessages, store, tree);
-        
     }
 
     @Override
@@ -82,7 +80,8 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
         switch (input) {
             case Input.Received(Address from, TopicMessage message) -> onMessage(from, message);
             case Input.CommandReceived(long id, TopicCommand.Publish publish) -> publishQueue.publish(id, publish);
-            case Input.CommandReceived(long id, TopicCommand.CountDeliveries request) -> publishQueue.countDeliveries(id, request);
+            case Input.CommandReceived(long id, TopicCommand.CountDeliveries request) ->
+                publishQueue.countDeliveries(id, request);
             case Input.MembershipChanged(MemberChanged change) -> onMemberChanged(change);
             case Input.MembershipChanged(SelfChanged(Member self, Member before)) -> {
                 if (self.generation() != before.generation()) publishQueue.onNewGeneration(self.generation());
@@ -160,14 +159,14 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
             context.neighbors.add(address);
         }
         context.topology.update(member, context.node(), context.neighbors, tree::neighborDown);
-        if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty()) context.joinedNanos = context.nowNanos;
+        if (context.joinedNanos == Long.MAX_VALUE && !context.neighbors.isEmpty())
+            context.joinedNanos = context.nowNanos;
         if (!member.isLive() || restarted) {
             publishQueue.onLeft(address);
             largeMessages.transfers.onPeerDown(address, context.nowNanos);
         }
         context.liveMembers = Math.max(1, context.node().liveMembers());
     }
-
 
     // ---- time
 
@@ -244,6 +243,11 @@ public final class TopicProtocol implements Protocol<TopicMessage, TopicCommand>
     /** Returns the cumulative counts. */
     public Metrics metrics() {
         return new Metrics(
-                context.published, context.delivered, context.payloadsSent, context.payloadsReceived, context.controlSent, context.lost);
+                context.published,
+                context.delivered,
+                context.payloadsSent,
+                context.payloadsReceived,
+                context.controlSent,
+                context.lost);
     }
 }

@@ -37,7 +37,8 @@ sealed interface Topology {
                 for (Member member : node.freshSnapshot().members()) if (member.isLive()) rings.add(member);
             }
             Set<Address> current = rings.addresses();
-            for (Address neighbor : List.copyOf(neighbors)) if (!current.contains(neighbor)) disconnect.accept(neighbor);
+            for (Address neighbor : List.copyOf(neighbors))
+                if (!current.contains(neighbor)) disconnect.accept(neighbor);
             neighbors.addAll(current);
         }
 

@@ -3,9 +3,9 @@ package dev.grapevine.transfer;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Timers;
 import dev.grapevine.transfer.TransferMessage.Absent;
-import dev.grapevine.transfer.TransferMessage.Request;
 import dev.grapevine.transfer.TransferMessage.Chunk;
 import dev.grapevine.transfer.TransferMessage.Hashes;
+import dev.grapevine.transfer.TransferMessage.Request;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -328,7 +328,8 @@ public final class ContentTransfer {
                 Upload upload = uploads.remove(key);
                 if (upload == null) continue;
                 sent += sendChunk(key, upload);
-                if (!upload.chunks.isEmpty() && upload.untilNanos >= nowNanos) uploads.put(key, upload); // after all others
+                if (!upload.chunks.isEmpty() && upload.untilNanos >= nowNanos)
+                    uploads.put(key, upload); // after all others
             }
         }
         return sent;
@@ -344,8 +345,7 @@ public final class ContentTransfer {
         }
         if (upload.hashes && key.id().chunks() > 1) return 0; // without the hashes, the peer could not check a chunk
         for (int i = upload.chunks.nextSetBit(0); i >= 0; i = upload.chunks.nextSetBit(i + 1)) {
-            byte[] chunk =
-                    content != null ? key.id().chunk(content.bytes(), i) : fetch != null ? fetch.chunk(i) : null;
+            byte[] chunk = content != null ? key.id().chunk(content.bytes(), i) : fetch != null ? fetch.chunk(i) : null;
             if (chunk == null) continue;
             upload.chunks.clear(i);
             upload.untilNanos = nowNanos + timeoutNanos;

@@ -40,7 +40,8 @@ public sealed interface TransferMessage extends Encodable {
         return switch (message) {
             case Request request -> {
                 int first = f.varint(request.first(), 0, id.chunks() - 1);
-                yield new Request(id, first, f.varint(request.count(), 0, id.chunks() - first), f.flag(request.hashes()));
+                yield new Request(
+                        id, first, f.varint(request.count(), 0, id.chunks() - first), f.flag(request.hashes()));
             }
             case Hashes hashes -> new Hashes(id, f.raw(hashes.hashes(), ContentId.HASH_BYTES * id.chunks()));
             case Chunk chunk -> {

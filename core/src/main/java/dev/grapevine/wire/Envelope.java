@@ -172,10 +172,12 @@ public final class Envelope {
      * @param boundTo what the receiver must pass to {@link #body(ByteBuffer, long)}; ignored for plaintext
      * @param keyId the key to encrypt with; the primary key is used if there is no such key
      */
-    public void finishPacket(ByteBuffer packet, int start, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
+    public void finishPacket(
+            ByteBuffer packet, int start, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
         KeyRing ring = keys;
         int first = VERSION | binding.ordinal() | (hasHandshake ? HANDSHAKE_FLAG : 0);
-        packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG)).putShort(start + 1, clusterTag);
+        packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG))
+                .putShort(start + 1, clusterTag);
         if (ring == null) packet.putInt(start + CHECKSUM_AT, checksum(packet, start, packet.position()));
         else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
@@ -328,7 +330,8 @@ public final class Envelope {
         try {
             Cipher gcm = cipher(Cipher.DECRYPT_MODE, key, packet, start, boundTo);
             if (packet.hasArray())
-                gcm.doFinal(packet.array(), packet.arrayOffset() + start + ENCRYPTED_HEADER_BYTES, length, decrypted, 0);
+                gcm.doFinal(
+                        packet.array(), packet.arrayOffset() + start + ENCRYPTED_HEADER_BYTES, length, decrypted, 0);
             else gcm.doFinal(packet.slice(start + ENCRYPTED_HEADER_BYTES, length), decryptedView);
             return true;
         } catch (AEADBadTagException e) {

@@ -38,7 +38,8 @@ public final class KeyRing {
     public KeyRing install(byte[] key) {
         Key added = keyOf(key);
         if (keys.contains(added)) return this;
-        if (keys.size() == MAX_KEYS) throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys");
+        if (keys.size() == MAX_KEYS)
+            throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys");
         List<Key> extended = new ArrayList<>(keys);
         extended.add(added);
         return new KeyRing(extended);
@@ -56,7 +57,8 @@ public final class KeyRing {
     /** Returns a copy without {@code key}; throws if it is the primary key or not installed. */
     public KeyRing remove(byte[] key) {
         Key removed = requireInstalled(key);
-        if (keys.get(0).equals(removed)) throw new IllegalArgumentException("cannot remove the primary key: use another one first");
+        if (keys.get(0).equals(removed))
+            throw new IllegalArgumentException("cannot remove the primary key: use another one first");
         List<Key> remaining = new ArrayList<>(keys);
         remaining.remove(removed);
         return new KeyRing(remaining);

@@ -29,7 +29,8 @@ class VivaldiTest {
     }
 
     /** In each cycle, each node measures another random one. */
-    private static List<Vivaldi> simulate(int size, int cycles, long seed, ToDoubleBiFunction<Integer, Integer> trueRtt) {
+    private static List<Vivaldi> simulate(
+            int size, int cycles, long seed, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         RandomGenerator random = random(seed);
         List<Vivaldi> nodes = new ArrayList<>();
         for (int i = 0; i < size; i++) nodes.add(new Vivaldi(random(random.nextLong())));

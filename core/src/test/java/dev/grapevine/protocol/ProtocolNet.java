@@ -93,7 +93,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         record Arrival(int from, byte[] bytes, int stream) implements Action {}
     }
 
-    private record Scheduled(long atNanos, long order, int node, int generation, Action action) implements Comparable<Scheduled> {
+    private record Scheduled(long atNanos, long order, int node, int generation, Action action)
+            implements Comparable<Scheduled> {
         @Override
         public int compareTo(Scheduled other) {
             int byTime = Long.compare(atNanos, other.atNanos);
@@ -573,7 +574,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         if (to < 0 || to >= nodes.size()) return;
         Node peer = nodes.get(to);
         long at = nowNanos + minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
-        Action arrival = new Action.Arrival(from.index, encoded.array(), byStream ? streamFailures(from.index, to) : -1);
+        Action arrival =
+                new Action.Arrival(from.index, encoded.array(), byStream ? streamFailures(from.index, to) : -1);
         if (byStream) {
             if (!peer.up || peer.group != from.group) {
                 schedule(at, from, new Action.StreamFailure(to));

@@ -2,8 +2,8 @@ package dev.grapevine.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.protocol.ProtocolNet.Reply;
@@ -103,8 +103,7 @@ class QueryProtocolTest {
         cluster.net.loss(0.1);
         QueryProtocol.Result result = cluster.result(Map.of(), 20_000 * MS);
         assertThat(result.acknowledged()).hasSize(100);
-        assertThat(result.responses())
-                .hasSizeGreaterThanOrEqualTo(90); // a response may be lost after its ack
+        assertThat(result.responses()).hasSizeGreaterThanOrEqualTo(90); // a response may be lost after its ack
     }
 
     @Test
@@ -147,11 +146,9 @@ class QueryProtocolTest {
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
         var query = new QueryMessage.Request(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);
         List<QueryMessage> samples = List.of(
-                query,
-                new QueryMessage.Relay("t", query),
-                new QueryMessage.Response(1, "a", "b", true, new byte[9]));
+                query, new QueryMessage.Relay("t", query), new QueryMessage.Response(1, "a", "b", true, new byte[9]));
         int runs = TestRuns.size(10_000, 50_000);
-int valid = 0;
+        int valid = 0;
         for (int i = 0; i < runs; i++) {
             QueryMessage sample = samples.get(i % samples.size());
             ByteBuffer bytes = ByteBuffer.allocate(sample.sizeBytes());

@@ -208,7 +208,8 @@ class EntryCodecTest {
         Everything decoded = (Everything) roundTrip(original, KeyFinder.NONE);
         assertThat(decoded.bytes()).isEqualTo(original.bytes());
         assertThat(decoded.numbers()).isEqualTo(original.numbers());
-        assertThat(decoded.with(original.bytes(), original.numbers())).isEqualTo(original); // arrays only equal themselves
+        assertThat(decoded.with(original.bytes(), original.numbers()))
+                .isEqualTo(original); // arrays only equal themselves
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.grapevine.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Event;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.ProtocolNet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -166,8 +166,9 @@ class RpcProtocolTest {
                     1,
                     new RpcCommand.Respond((RequestReceived) net.events().get(i).event(), RpcStatus.OK, largest));
         net.run(2 * SECOND);
-        net.submit(1, new RpcCommand.Respond((RequestReceived) net.events().get(9).event(), RpcStatus.OK, new byte[] {'x'
-        }));
+        net.submit(
+                1,
+                new RpcCommand.Respond((RequestReceived) net.events().get(9).event(), RpcStatus.OK, new byte[] {'x'}));
         net.run(SECOND / 2);
         assertThat(replies.subList(0, 8))
                 .allMatch(reply -> ((RpcProtocol.Result) reply.result()).status() == RpcStatus.OK);
@@ -201,8 +202,10 @@ class RpcProtocolTest {
                 if (!handled.add(number)) violations.add("handled twice: " + request);
                 if (last.merge(request.sender() + request.generation() + "-" + node, number, Math::max) != number)
                     violations.add("out of order: " + request);
-                if (generationOf(net, node) > Long.parseLong(words[1])) violations.add("reached a later generation: " + request);
-                if (random.nextInt(4) > 0) net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
+                if (generationOf(net, node) > Long.parseLong(words[1]))
+                    violations.add("reached a later generation: " + request);
+                if (random.nextInt(4) > 0)
+                    net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
             }
         });
         int nodes = 2 + random.nextInt(4);
@@ -225,7 +228,8 @@ class RpcProtocolTest {
                 case 4, 5, 6 -> net.breakStream(from, to);
                 default -> {
                     // Large requests use TCP, interleaved with small ones over UDP.
-                    String text = i + " " + generationOf(net, to) + " " + "x".repeat(random.nextInt(8) == 0 ? 2_000 : 0);
+                    String text =
+                            i + " " + generationOf(net, to) + " " + "x".repeat(random.nextInt(8) == 0 ? 2_000 : 0);
                     sent.add(new Sent(from, generationOf(net, from), net.submit(from, request(to, text))));
                 }
             }

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.TestRuns;
-import dev.grapevine.rumor.RumorMessage.Payloads;
-import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
-import dev.grapevine.rumor.RumorMessage.SourceRanges;
+import dev.grapevine.rumor.RumorMessage.Payload;
+import dev.grapevine.rumor.RumorMessage.Payloads;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
+import dev.grapevine.rumor.RumorMessage.SourceRanges;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

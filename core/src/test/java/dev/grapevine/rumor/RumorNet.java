@@ -36,7 +36,8 @@ final class RumorNet {
             public void published(int node, Event event) {
                 Rumor rumor = (Rumor) event;
                 if (rumor.hops() > 0) deliveries++;
-                String delivery = node + " in generation " + net.context(node).self().generation() + " received " + rumor.id();
+                String delivery =
+                        node + " in generation " + net.context(node).self().generation() + " received " + rumor.id();
                 if (!received.add(delivery)) receivedTwice.add(delivery);
             }
         });

@@ -2,19 +2,19 @@ package dev.grapevine.rumor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
-import dev.grapevine.rumor.RumorMessage.Payloads;
-import dev.grapevine.rumor.RumorMessage.Payload;
 import dev.grapevine.rumor.RumorMessage.Digest;
-import dev.grapevine.rumor.RumorMessage.SourceRanges;
+import dev.grapevine.rumor.RumorMessage.Payload;
+import dev.grapevine.rumor.RumorMessage.Payloads;
 import dev.grapevine.rumor.RumorMessage.Range;
 import dev.grapevine.rumor.RumorMessage.Request;
+import dev.grapevine.rumor.RumorMessage.SourceRanges;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -76,7 +76,8 @@ class RumorProtocolTest {
     @Test
     void anOfferedRumorIsRequestedOnceAndAgainIfItDoesNotArrive() {
         receive(b, new Payloads(List.of(payload(3, 0, 3))));
-        RumorMessage request = new Request(List.of(new SourceRanges(SOURCE, List.of(new Range(1, 2), new Range(4, 5)))));
+        RumorMessage request =
+                new Request(List.of(new SourceRanges(SOURCE, List.of(new Range(1, 2), new Range(4, 5)))));
         assertThat(receive(b, digest(false, true, false, ranges(1, 5)))).containsExactly(send(b, request));
         assertThat(receive(c, digest(false, true, false, ranges(1, 5)))).isEmpty();
         assertThat(receive(c, digest(false, true, false, ranges(3, 3)))).isEmpty();
@@ -98,8 +99,10 @@ class RumorProtocolTest {
                                         copies -> assertThat(copies.payloads())
                                                 .singleElement()
                                                 .satisfies(payload -> {
-                                                    assertThat(payload.sequence()).isEqualTo(2);
-                                                    assertThat(payload.ageMillis()).isEqualTo(6_000);
+                                                    assertThat(payload.sequence())
+                                                            .isEqualTo(2);
+                                                    assertThat(payload.ageMillis())
+                                                            .isEqualTo(6_000);
                                                     assertThat(payload.hops()).isEqualTo(6);
                                                 })));
         assertThat(receive(c, new Request(ranges(3, 900)))).isEmpty();
@@ -128,7 +131,9 @@ class RumorProtocolTest {
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
-        assertThat(three.net.submit(0, new PublishRumor(new byte[(1 << 20) + 1])).rejection())
+        assertThat(three.net
+                        .submit(0, new PublishRumor(new byte[(1 << 20) + 1]))
+                        .rejection())
                 .isEqualTo("rumor payload is 1048577 bytes, the limit is 1048576 bytes");
     }
 
@@ -160,7 +165,8 @@ class RumorProtocolTest {
         for (int period = 0; period < 1024; period++) {
             three.runRounds(1);
             List<Effect<RumorMessage>> effects = handle(new Input.DigestMismatch<>(c));
-            if (!effects.isEmpty()) assertThat(effects).containsExactly(send(c, digest(true, true, true, ranges(1, 1))));
+            if (!effects.isEmpty())
+                assertThat(effects).containsExactly(send(c, digest(true, true, true, ranges(1, 1))));
             compared += effects.size();
         }
         assertThat(compared).isBetween(16, 24);

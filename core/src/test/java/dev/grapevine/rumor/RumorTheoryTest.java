@@ -3,8 +3,8 @@ package dev.grapevine.rumor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.GossipMode;
+import dev.grapevine.core.TestRuns;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RumorTheoryTest {
     private static final long PERIOD = RumorNet.INTERVAL;
     private static final int SEED = 20_260_101;
-private static int runs(int nightlyRuns) { return TestRuns.size(nightlyRuns / 2, nightlyRuns); }
+
+    private static int runs(int nightlyRuns) {
+        return TestRuns.size(nightlyRuns / 2, nightlyRuns);
+    }
 
     /** A net without delays in which no node stops offering a rumor. */
     private static RumorNet net(int n, GossipMode mode, int fanout, boolean synchronous, long seed) {
@@ -67,7 +70,7 @@ private static int runs(int nightlyRuns) { return TestRuns.size(nightlyRuns / 2,
         "1000, PUSH_PULL, 3, 5.0615, 0.2402, 8",
     })
     void synchronousRounds(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
-int runs = runs(nightlyRuns);
+        int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
                 .mapToDouble(run -> periods(net(n, mode, fanout, true, SEED + 7919L * run), n))
                 .average()
@@ -87,7 +90,7 @@ int runs = runs(nightlyRuns);
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
     void periodsWithRandomPhase(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
-int runs = runs(nightlyRuns);
+        int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
                 .mapToDouble(run -> periods(net(n, mode, fanout, false, SEED + 7919L * run), n))
                 .average()
@@ -103,7 +106,7 @@ int runs = runs(nightlyRuns);
     @ParameterizedTest(name = "periodic clocks, {1} contacts at once: n={0}")
     @CsvSource({"100, 3, 100", "1000, 3, 10"})
     void pushPullWithSeveralContactsAtOnce(int n, int fanout, int nightlyRuns) {
-int runs = runs(nightlyRuns);
+        int runs = runs(nightlyRuns);
         double sum = 0;
         double squares = 0;
         double measured = 0;

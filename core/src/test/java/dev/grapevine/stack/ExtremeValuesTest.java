@@ -2,11 +2,11 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.aggregate.AggregateCommand;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Event;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.query.QueryCommand;
 import dev.grapevine.query.QueryMessage;
 import dev.grapevine.query.QueryReceived;
@@ -136,13 +136,15 @@ class ExtremeValuesTest {
                 for (int j = 0; j < NODES; j++) {
                     String payload = new String(payload(j), StandardCharsets.UTF_8);
                     for (String protocol : List.of("rumor", "topic", "query"))
-                        if (!received.contains(i + protocol + payload)) failures.add("n" + i + " lacks a " + protocol + " of n" + j);
+                        if (!received.contains(i + protocol + payload))
+                            failures.add("n" + i + " lacks a " + protocol + " of n" + j);
                     var entry = node.state().store().get(new StateKey("", "s", "k" + j));
                     if (entry == null || !Arrays.equals(entry.latest().value().bytes(), payload(j)))
                         failures.add("n" + i + " lacks the entry of n" + j);
                     for (int k = 0; k <= round; k += Math.max(1, round)) {
                         var nodeState = node.state().store().get(StateKey.nodeState("n" + j, "k" + k));
-                        if (nodeState == null || !nodeState.hasValue()) failures.add("n" + i + " lacks node state key " + k + " of n" + j);
+                        if (nodeState == null || !nodeState.hasValue())
+                            failures.add("n" + i + " lacks node state key " + k + " of n" + j);
                     }
                 }
             }
@@ -292,7 +294,8 @@ class ExtremeValuesTest {
         Envelope envelope = new Envelope("c", null, 7);
         ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable some ? some.sizeBytes() : 0));
         envelope.beginPacket(packet);
-        if (message != null) new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty
+        if (message != null)
+            new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty
         envelope.finishPacket(packet, 0);
         return Arrays.copyOf(packet.array(), packet.position());
     }
@@ -414,25 +417,27 @@ class ExtremeValuesTest {
         assertThat(packets.keySet()).hasSizeGreaterThan(100);
         Map<String, String> failures = new LinkedHashMap<>();
         Net net = new Net();
-// Checking the cluster is the expensive part, so the quick run does it only after several fields.
-int fieldsPerCheck = TestRuns.size(10, 1);
-List<String> unchecked = new ArrayList<>();
-int remaining = packets.size();
-for (Map.Entry<String, List<byte[]>> field : packets.entrySet()) {
+        // Checking the cluster is the expensive part, so the quick run does it only after several fields.
+        int fieldsPerCheck = TestRuns.size(10, 1);
+        List<String> unchecked = new ArrayList<>();
+        int remaining = packets.size();
+        for (Map.Entry<String, List<byte[]>> field : packets.entrySet()) {
             Sample sample = samples.get(field.getKey());
             for (int copy = 0; copy < 3; copy++)
                 for (byte[] packet : field.getValue()) {
                     if (copy < 2 && packet.length < MAX_DATAGRAM_BYTES) net.send(sample.from(), sample.to(), packet);
-                    else net.sendByStream(sample.from(), sample.to(), EMPTY_PACKET, net.senderPacket(sample.from()), packet);
+                    else
+                        net.sendByStream(
+                                sample.from(), sample.to(), EMPTY_PACKET, net.senderPacket(sample.from()), packet);
                 }
             unchecked.add(field.getKey());
-if (--remaining > 0 && unchecked.size() < fieldsPerCheck) continue;
-String failure = net.checkAllProtocols();
-if (!failure.isEmpty()) {
-failures.put(unchecked.toString(), failure);
-net = new Net();
-}
-unchecked.clear();
+            if (--remaining > 0 && unchecked.size() < fieldsPerCheck) continue;
+            String failure = net.checkAllProtocols();
+            if (!failure.isEmpty()) {
+                failures.put(unchecked.toString(), failure);
+                net = new Net();
+            }
+            unchecked.clear();
         }
         assertThat(failures).isEmpty();
     }

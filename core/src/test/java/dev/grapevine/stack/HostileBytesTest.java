@@ -5,11 +5,11 @@ import static dev.grapevine.swim.Members.member;
 import static dev.grapevine.swim.Members.random;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.CloseReason;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
@@ -259,7 +259,9 @@ class HostileBytesTest {
             handle(node, new Input.StreamAccepted(stream, address(7)));
             for (int i = random.nextInt(4); i >= 0; i--) {
                 byte[] noise = corrupt(samplePacket(null, random), random);
-                handle(node, new Input.StreamBytes(stream, random.nextBoolean() ? frame(noise) : ByteBuffer.wrap(noise)));
+                handle(
+                        node,
+                        new Input.StreamBytes(stream, random.nextBoolean() ? frame(noise) : ByteBuffer.wrap(noise)));
             }
             handle(node, new Input.StreamClosed(stream, CloseReason.REMOTE));
         }

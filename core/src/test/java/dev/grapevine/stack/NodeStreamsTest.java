@@ -52,8 +52,7 @@ class NodeStreamsTest {
 
                 @Override
                 public void onProbeStream(Membership.Input input) {
-                    if (input
-                            instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
+                    if (input instanceof Membership.Input.StreamFailed(Address peer, int sequence, CloseReason reason))
                         reports.add("probe " + sequence + " of " + peer + " failed: " + reason);
                 }
 

@@ -2,11 +2,11 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
 import dev.grapevine.core.Input;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
@@ -139,7 +139,7 @@ class PartialViewTest {
     void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
         RandomGenerator random = random(Long.getLong("grapevine.seed", seed));
         int runs = TestRuns.size(10_000, 50_000);
-int valid = 0;
+        int valid = 0;
         for (int i = 0; i < runs; i++) {
             byte[] bytes = bytes(SAMPLES.get(random.nextInt(SAMPLES.size())));
             for (int flips = random.nextInt(4); flips > 0; flips--)

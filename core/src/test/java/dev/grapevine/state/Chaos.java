@@ -23,7 +23,8 @@ final class Chaos {
         StateKey key = key(cluster, node, keys);
         Entry known = cluster.nodes[node].store().get(key);
         // Sometimes the author has seen less than the node.
-        VersionVector context = key.isShared() && known != null && random.nextInt(3) == 0 ? olderContext(known, random) : null;
+        VersionVector context =
+                key.isShared() && known != null && random.nextInt(3) == 0 ? olderContext(known, random) : null;
         int before = cluster.updates.size();
         if (random.nextInt(3) == 0) cluster.write(node, key, null, context);
         else cluster.write(node, key, value(random), context);

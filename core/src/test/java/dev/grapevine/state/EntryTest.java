@@ -77,10 +77,10 @@ class EntryTest {
 
     @Test
     void concurrentWritesAreSiblingsUntilAWriterHasSeenThem() {
-        Entry a =
-                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
-        Entry b =
-                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
+        Entry a = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry b = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
         Entry both = merge(a, b);
         assertThat(both.siblings()).hasSize(2);
         Entry replaced = both.afterWrite(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
@@ -90,8 +90,8 @@ class EntryTest {
 
     @Test
     void aWriteSurvivesAConcurrentDelete() {
-        Entry a =
-                Entry.ABSENT.afterWrite(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry a = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
         Entry removed = a.afterDelete(a.context(), ORIGINS.get(1), 1);
         Entry rewritten = a.afterWrite(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
         assertThat(merge(removed, a).isTombstone()).isTrue();

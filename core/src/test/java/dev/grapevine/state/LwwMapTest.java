@@ -57,8 +57,8 @@ class LwwMapTest {
         cluster.loss = 0; // so only heartbeats find losses here
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         for (StateReplica node : cluster.nodes) {
-            newest.forEach(
-                    (key, value) -> assertThat(visibleValue(node, key)).as("%s", key).isEqualTo(value));
+            newest.forEach((key, value) ->
+                    assertThat(visibleValue(node, key)).as("%s", key).isEqualTo(value));
             assertThat(node.store().size()).isEqualTo((int)
                     newest.values().stream().filter(value -> value > 0).count());
         }

@@ -148,7 +148,8 @@ class ModelCheckTest {
             for (int other = 0; other < NODES; other++) {
                 if (other == node) continue;
                 for (boolean whole : new boolean[] {true, false}) {
-                    World sent = from.copy(" n" + node + (whole ? " sends everything to n" : " sends one update to n") + other);
+                    World sent = from.copy(
+                            " n" + node + (whole ? " sends everything to n" : " sends one update to n") + other);
                     send(sent.stores[node], sent.stores[other], whole);
                     steps.add(sent);
                 }
@@ -218,7 +219,8 @@ class ModelCheckTest {
         for (OriginLog log : from.logs.all()) {
             OriginLog remoteLog = to.logs.get(log.origin);
             long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
-            if (log.clock > peerVersion || log.hasBeyond()) backlogs.add(new Backlog(log, Math.min(peerVersion, log.clock)));
+            if (log.clock > peerVersion || log.hasBeyond())
+                backlogs.add(new Backlog(log, Math.min(peerVersion, log.clock)));
         }
         if (backlogs.isEmpty()) return List.of();
         List<Delta> decoded = new ArrayList<>(); // in encoded form, without large values
@@ -283,7 +285,8 @@ class ModelCheckTest {
                 for (Sibling each : entry.siblings())
                     for (long by : world.replaced.getOrDefault(each, Set.of()))
                         if (store.visibleVersion(origin((int) (by / 1000))) >= by % 1000)
-                            throw new AssertionError(each.origin() + ":" + each.version() + " was resurrected:" + world.trace);
+                            throw new AssertionError(
+                                    each.origin() + ":" + each.version() + " was resurrected:" + world.trace);
             for (Entry entry : store.pending.values())
                 for (Sibling each : entry.siblings())
                     for (long by : world.replaced.getOrDefault(each, Set.of()))
@@ -305,7 +308,8 @@ class ModelCheckTest {
                 }
         check(world);
         for (StateStore store : world.stores)
-            if (store.contentHash() != world.stores[0].contentHash() || store.logs.hash() != world.stores[0].logs.hash())
+            if (store.contentHash() != world.stores[0].contentHash()
+                    || store.logs.hash() != world.stores[0].logs.hash())
                 throw new AssertionError("did not converge:" + from.trace + "\n" + world.state());
     }
 }

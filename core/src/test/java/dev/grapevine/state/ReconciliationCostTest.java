@@ -40,7 +40,9 @@ class ReconciliationCostTest {
             byte[] value = ByteBuffer.allocate(8).putInt(i).array();
             items.add(saved(
                     key(i),
-                    new Entry(VersionVector.of(writer, version), List.of(new Sibling(writer, version, 0, Value.of(value))))));
+                    new Entry(
+                            VersionVector.of(writer, version),
+                            List.of(new Sibling(writer, version, 0, Value.of(value))))));
         }
         long last = 2L + (entries - 1) / 3;
         VersionVector seen = VersionVector.EMPTY;
@@ -59,7 +61,8 @@ class ReconciliationCostTest {
     }
 
     static StateCluster pair(Snapshot first, Snapshot second) {
-        StateCluster cluster = new StateCluster(StateCluster.settings(INTERVAL), 1, List.of(store(first), store(second)));
+        StateCluster cluster =
+                new StateCluster(StateCluster.settings(INTERVAL), 1, List.of(store(first), store(second)));
         cluster.checking = false;
         return cluster;
     }
@@ -77,8 +80,9 @@ class ReconciliationCostTest {
     @CsvSource({"false", "true"})
     void anEmptyJoinerReceivesEveryEntryOnce(boolean tombstonesCollected) {
         long startNanos = System.nanoTime();
-        StateCluster cluster =
-                pair(written(ENTRIES, tombstonesCollected), new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
+        StateCluster cluster = pair(
+                written(ENTRIES, tombstonesCollected),
+                new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
         long setupMillis = (System.nanoTime() - startNanos) / 1_000_000;
         long elapsed = cluster.runUntilConverged(1200 * SECOND);
         assertThat(elapsed).isGreaterThanOrEqualTo(0);
@@ -128,7 +132,8 @@ class ReconciliationCostTest {
                 if (i % 2 == 0) items.remove(at);
                 else if (changed)
                     items.set(
-                            at, saved(old.key(), old.known().afterWrite(old.known().context(), sibling)));
+                            at,
+                            saved(old.key(), old.known().afterWrite(old.known().context(), sibling)));
                 else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(writer, i + 1), List.of(sibling))));
                 seen = seen.with(writer, i + 1);
                 if (i % 2 == 0) collected = collected.with(writer, i + 1);

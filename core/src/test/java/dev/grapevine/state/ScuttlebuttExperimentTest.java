@@ -43,7 +43,10 @@ class ScuttlebuttExperimentTest {
                 for (int node = part; node < nodes; node += 10)
                     for (int i = 0; i < rate; i++)
                         cluster.put(
-                                node, cluster.nodeStateKey(node, "k" + cluster.random().nextInt(KEYS)), new byte[8]);
+                                node,
+                                cluster.nodeStateKey(
+                                        node, "k" + cluster.random().nextInt(KEYS)),
+                                new byte[8]);
                 cluster.runFor(SECOND / 10);
                 // Flow control queues writes, and queued writes to one key are coalesced.
                 for (; counted < cluster.updates.size(); counted++) {

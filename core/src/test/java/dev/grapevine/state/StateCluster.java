@@ -284,7 +284,9 @@ final class StateCluster {
         Entry known = nodes[node].store().get(key);
         before.put(++id, visible(known, context));
         byte[] contextBytes = context == null ? null : context.bytes();
-        submit(node, new StateCommand.Write(key, value, contextBytes, key.namespace().startsWith("l")));
+        submit(
+                node,
+                new StateCommand.Write(key, value, contextBytes, key.namespace().startsWith("l")));
     }
 
     private static Entry visible(@Nullable Entry known, @Nullable VersionVector context) {
@@ -354,7 +356,8 @@ final class StateCluster {
             case Effect.Publish<StateMessage>(Event event) -> published(node, (StateEvent) event);
             case Effect.Complete<StateMessage>(long commandId, Object result) -> {
                 StateCommand command = pendingCommands.remove(commandId);
-                if (result instanceof ReplicationProgress progress && command instanceof StateCommand.AwaitReplication await)
+                if (result instanceof ReplicationProgress progress
+                        && command instanceof StateCommand.AwaitReplication await)
                     checkCompletedWait(node, await, progress);
                 if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
@@ -479,7 +482,8 @@ final class StateCluster {
         nowNanos = Math.max(nowNanos, next.at());
         switch (next) {
             case SimEvent.Tick(long at, long sequence, int node, int generation) -> {
-                if (!up[node] || generation != generations[node] || at != tickNanos[node]) return true; // an earlier wakeup came between
+                if (!up[node] || generation != generations[node] || at != tickNanos[node])
+                    return true; // an earlier wakeup came between
                 tickNanos[node] = Long.MAX_VALUE;
                 inject(node, new Input.Tick<>());
             }

@@ -6,7 +6,6 @@ import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -70,7 +69,8 @@ class StateClusterTest {
 
     @Test
     void aWriteBeyondALimitIsRefusedWithTheLimit() {
-        StateCluster cluster = new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000, 10_000), 1);
+        StateCluster cluster =
+                new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000, 10_000), 1);
         cluster.put(0, cluster.nodeStateKey(0, "a"), new byte[400]);
         cluster.put(0, cluster.nodeStateKey(0, "b"), new byte[700]);
         assertThat(cluster.rejections.getLast()).contains("the limit is 1000");
@@ -163,7 +163,11 @@ class StateClusterTest {
         cluster.put(1, cluster.nodeStateKey(1, "k0"), utf8("two"));
         cluster.runFor(120 * SECOND);
         for (StateReplica each : cluster.nodes)
-            assertThat(each.store().get(cluster.nodeStateKey(1, "k0")).latest().value().bytes())
+            assertThat(each.store()
+                            .get(cluster.nodeStateKey(1, "k0"))
+                            .latest()
+                            .value()
+                            .bytes())
                     .isEqualTo(utf8("two"));
     }
 
@@ -176,7 +180,8 @@ class StateClusterTest {
         cluster.put(1, key, utf8("one"));
         cluster.runFor(10 * SECOND);
         Origin writer = cluster.nodes[1].sharedOrigin();
-        for (int node : new int[] {0, 2}) cluster.inject(node, written(writer, 1L << 40, StateKey.shared("mx", "false")));
+        for (int node : new int[] {0, 2})
+            cluster.inject(node, written(writer, 1L << 40, StateKey.shared("mx", "false")));
         cluster.runFor(60 * SECOND);
         assertThat(cluster.isConverged()).isTrue();
         for (StateReplica node : cluster.nodes)
@@ -224,7 +229,9 @@ class StateClusterTest {
         cluster.joining = -1;
         cluster.heal();
         cluster.runFor(20 * SECOND);
-        assertThat(cluster.completedWaits).hasSize(2).allMatch(each -> each.progress().replicas() >= 2);
+        assertThat(cluster.completedWaits)
+                .hasSize(2)
+                .allMatch(each -> each.progress().replicas() >= 2);
     }
 
     /** Messages may be reordered here. A node then requests the earlier update, which takes two more delays. */
@@ -282,7 +289,9 @@ class StateClusterTest {
         LocalWrite small = cluster.updates.getLast();
         cluster.await(0, small, -1);
         cluster.runFor(5 * SECOND);
-        assertThat(cluster.completedWaits).extracting(StateCluster.CompletedWait::update).containsExactly(small);
+        assertThat(cluster.completedWaits)
+                .extracting(StateCluster.CompletedWait::update)
+                .containsExactly(small);
     }
 
     @Test
@@ -498,13 +507,13 @@ class StateClusterTest {
     @Test
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
         TestRuns.forEachSeed(100, 2_000, seed -> {
-                StateCluster cluster = Chaos.run(5, seed, 60);
-                double maxBytesPerSecond = 1.5 * cluster.nodes.length * cluster.settings.bytesPerSecond();
-                assertThat(cluster.bytes / (cluster.nowNanos / 1e9))
-                        .as("bytes a second")
-                        .isLessThan(maxBytesPerSecond);
-                assertThat(cluster.isConverged()).as("converged").isTrue();
-});
+            StateCluster cluster = Chaos.run(5, seed, 60);
+            double maxBytesPerSecond = 1.5 * cluster.nodes.length * cluster.settings.bytesPerSecond();
+            assertThat(cluster.bytes / (cluster.nowNanos / 1e9))
+                    .as("bytes a second")
+                    .isLessThan(maxBytesPerSecond);
+            assertThat(cluster.isConverged()).as("converged").isTrue();
+        });
     }
 
     @Test

@@ -37,7 +37,8 @@ class StateMessageTest {
                 new KeyedEntry(shared, Entry.ABSENT));
         ContentId id = Content.of(new byte[5000]).id();
         return List.of(
-                new StateMessage.Summary(new int[] {-1}, 9, 5, 6, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
+                new StateMessage.Summary(
+                        new int[] {-1}, 9, 5, 6, List.of(new OriginVersion(1, 2, 0), new OriginVersion(-3, 400, 9))),
                 new StateMessage.Summary(new int[] {1, -2, 3, 4}, 0, 0, 0, List.of()),
                 new StateMessage.Rate(1000),
                 new StateMessage.Digests(4, List.of(0, 3), List.of(new OriginVersion(5, 6, 0))),
@@ -55,11 +56,13 @@ class StateMessageTest {
                                                 new Segment.Item(3, shared, siblings),
                                                 new Segment.Item(4, shared, single),
                                                 new Segment.Item(6, shared, null))),
-                                new Segment(NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),
+                                new Segment(
+                                        NODE_STATE, 0, 2, 0, 1, List.of(new Segment.Item(2, nodeStateKey, tombstone)))),
                         true),
                 new StateMessage.Watch(3, 4, List.of(new OriginVersion(1, 2, 0)), new byte[] {5}, true, 300),
                 new StateMessage.Comparison(new ReconcileMessage.Want(3, 4, 5)),
-                new StateMessage.Fetch(7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
+                new StateMessage.Fetch(
+                        7, true, new long[] {1, (1L << 48) - 2}, List.of(nodeStateKey, shared), new long[] {-3}),
                 new StateMessage.Entries(200, entries),
                 new StateMessage.Finished(
                         7,

@@ -55,7 +55,10 @@ class StateStoreTest {
                 Stores.snapshot(remote).completed());
         for (String name : List.of("k", "new")) {
             StateKey key = StateKey.shared("mx", name);
-            local.reset(key, withoutBytes(remote.known(key)), Stores.snapshot(remote).completed());
+            local.reset(
+                    key,
+                    withoutBytes(remote.known(key)),
+                    Stores.snapshot(remote).completed());
         }
         local.finishReset(
                 Stores.snapshot(remote).completed(), Stores.snapshot(remote).collected());
@@ -72,7 +75,9 @@ class StateStoreTest {
         assertThat(restored.entries()).isEqualTo(local.entries()).containsOnlyKeys(KEY);
         assertThat(restored.pending).isEqualTo(local.pending).hasSize(2);
         assertThat(restored.logs.hash()).isEqualTo(local.logs.hash()).isEqualTo(remote.logs.hash());
-        assertThat(restored.visibleVersion(REMOTE)).as("while values are missing").isLessThan(remote.visibleVersion(REMOTE));
+        assertThat(restored.visibleVersion(REMOTE))
+                .as("while values are missing")
+                .isLessThan(remote.visibleVersion(REMOTE));
         restored.onValueArrived(large.id(), large);
         Value other = Value.of(new byte[6000]);
         restored.onValueArrived(other.id(), other);

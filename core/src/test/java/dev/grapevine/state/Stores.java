@@ -14,7 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Snapshots and deep copies of a store, for tests. */
 final class Stores {
-    private static final Set<Class<?>> PARTS = Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
+    private static final Set<Class<?>> PARTS =
+            Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private Stores() {}
@@ -62,7 +63,8 @@ final class Stores {
             else if (value instanceof Map<?, ?> all) {
                 Map<Object, Object> into = (Map<Object, Object>) field.get(to);
                 into.putAll(all);
-                if (from instanceof OriginLogRegistry) into.replaceAll((key, original) -> copies.getOrDefault(original, original));
+                if (from instanceof OriginLogRegistry)
+                    into.replaceAll((key, original) -> copies.getOrDefault(original, original));
             } else if (PARTS.contains(value.getClass())) copyFields(value, field.get(to), copies);
         }
     }

@@ -29,7 +29,8 @@ final class HyParViewNet {
         HyParView.Settings settings = HyParView.Settings.of(CYCLE, 10 * CYCLE);
         down = new boolean[size];
         for (int i = 0; i < size; i++) {
-            RandomGenerator nodeRandom = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
+            RandomGenerator nodeRandom =
+                    RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
             nodes.add(new HyParView(address(i), settings, nodeRandom));
         }
         // As in the paper, the nodes join one after another through one contact.

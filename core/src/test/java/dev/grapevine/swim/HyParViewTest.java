@@ -2,8 +2,8 @@ package dev.grapevine.swim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.swim.HyParView.Effect;
 import dev.grapevine.swim.HyParView.Input;
 import dev.grapevine.swim.HyParView.Message;
@@ -141,7 +141,7 @@ class HyParViewTest {
     @ParameterizedTest(name = "{2} % crash at once: {3} of the survivors in one component after 2 cycles")
     @CsvSource({"1000, 2000, 50, 0.999", "1000, 2000, 80, 0.999", "2000, 10000, 90, 0.99", "2000, 4000, 95, 0.90"})
     void survivorsOfAMassCrashFindEachOther(int quickSize, int nightlySize, int percent, double fraction) {
-int size = TestRuns.size(quickSize, nightlySize);
+        int size = TestRuns.size(quickSize, nightlySize);
         HyParViewNet overlay = new HyParViewNet(size, 42);
         for (int i = 0; i < 30; i++) overlay.cycle();
         assertThat(overlay.largestComponent()).isEqualTo(size);

@@ -138,7 +138,9 @@ class JoinHandlerTest {
         assertThat(announcements).as("eight branches").hasSize(8);
         for (Message.Announce announcement : announcements.values()) {
             assertThat(announcement.kind()).isEqualTo(Message.Announce.Kind.JOINED_SINGLY);
-            assertThat(announcement.members()).extracting(Member::name).containsExactly("n1", "n2", "n3", "n4", "n5", "n6");
+            assertThat(announcement.members())
+                    .extracting(Member::name)
+                    .containsExactly("n1", "n2", "n3", "n4", "n5", "n6");
             assertThat(announcement.others()).isEmpty();
         }
     }

@@ -208,7 +208,9 @@ class MembershipTest {
                         org.assertj.core.groups.Tuple.tuple(ProbeType.UDP, ProbeResult.TIMEOUT),
                         org.assertj.core.groups.Tuple.tuple(ProbeType.TCP, ProbeResult.REFUSED),
                         org.assertj.core.groups.Tuple.tuple(ProbeType.INDIRECT, ProbeResult.NACK));
-        assertThat(node.localHealth()).as("a refused connection shows that our network works").isZero();
+        assertThat(node.localHealth())
+                .as("a refused connection shows that our network works")
+                .isZero();
         assertThat(status(1)).isEqualTo(Status.SUSPECT);
     }
 
@@ -506,7 +508,8 @@ class MembershipTest {
         now = 100 * SECOND;
         List<Effect> all = receive(1, new Update.Alive(namesake(0, 5000), 2));
         Member defended = member(0, 5001, 0, Status.ALIVE);
-        assertThat(all).contains(send(30, new Message.NameConflict(defended, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
+        assertThat(all)
+                .contains(send(30, new Message.NameConflict(defended, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
         assertThat(node.self()).isEqualTo(defended);
         assertThat(events(
                         receive(30, new Message.NameConflict(namesake(0, 5000), 3_000)),
@@ -517,7 +520,8 @@ class MembershipTest {
     @Test
     void theLoserOfANameConflictJoinsOnceTheNameIsFree() {
         addMembers(1);
-        List<Effect> lost = receive(1, new Message.NameConflict(namesake(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
+        List<Effect> lost =
+                receive(1, new Message.NameConflict(namesake(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
         assertThat(events(lost, MembershipEvent.NameConflict.class))
                 .containsExactly(new MembershipEvent.NameConflict(namesake(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
@@ -672,17 +676,18 @@ class MembershipTest {
     }
 
     @Test
-void reapFailedAfterSetsWhenAFailedMemberIsRemoved() {
-Membership configured = new Membership(member(0), LAN.reapFailedAfter(Duration.ofMinutes(1)), random(1));
-receive(configured, 0, 1, new Update.Alive(member(1), 0));
-receive(configured, 0, 2, failed(1, 0));
-configured.handle(new Input.Tick(), 60 * SECOND - 1, new ArrayList<>());
-assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 0, Status.FAILED));
-configured.handle(new Input.Tick(), 60 * SECOND, new ArrayList<>());
-assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 1, Status.LEFT));
-}
-@Test
-void onlyFailedMembersCanBeForcedToLeave() {
+    void reapFailedAfterSetsWhenAFailedMemberIsRemoved() {
+        Membership configured = new Membership(member(0), LAN.reapFailedAfter(Duration.ofMinutes(1)), random(1));
+        receive(configured, 0, 1, new Update.Alive(member(1), 0));
+        receive(configured, 0, 2, failed(1, 0));
+        configured.handle(new Input.Tick(), 60 * SECOND - 1, new ArrayList<>());
+        assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 0, Status.FAILED));
+        configured.handle(new Input.Tick(), 60 * SECOND, new ArrayList<>());
+        assertThat(configured.member("n1")).isEqualTo(member(1, 1000, 1, Status.LEFT));
+    }
+
+    @Test
+    void onlyFailedMembersCanBeForcedToLeave() {
         addMembers(1, 2);
         receive(2, failed(1, 0));
         assertThat(handle(new Input.CommandReceived(new MemberCommand.ForceLeave("n2"))))
@@ -711,7 +716,8 @@ void onlyFailedMembersCanBeForcedToLeave() {
         List<Effect> all = new ArrayList<>();
         for (int i = 1; i <= 9; i++) {
             all.addAll(receive(20, suspect(i, 0, "n20")));
-            for (int reporter = 17; reporter <= 19; reporter++) all.addAll(receive(reporter, suspect(i, 0, "n" + reporter)));
+            for (int reporter = 17; reporter <= 19; reporter++)
+                all.addAll(receive(reporter, suspect(i, 0, "n" + reporter)));
         }
         assertThat(events(all, MembershipEvent.SelfPreservationStarted.class)).hasSize(1);
         assertThat(receive(20, failed(1, 0))).as("not even on a failure report").isEmpty();
@@ -778,12 +784,14 @@ void onlyFailedMembersCanBeForcedToLeave() {
         assertThat(events(all, MembershipEvent.Isolated.class)).hasSize(1);
         List<Effect> effects = receive(1, new Message.Nack(1));
         assertThat(events(effects, MembershipEvent.Rejoined.class)).hasSize(1);
-        assertThat(events(runUntil(now + SECOND), MembershipEvent.Isolated.class)).isEmpty();
+        assertThat(events(runUntil(now + SECOND), MembershipEvent.Isolated.class))
+                .isEmpty();
     }
 
     @Test
     void aNodeWithoutSeedsOrPeersIsNotIsolated() {
-        assertThat(events(runUntil(60 * SECOND), MembershipEvent.Isolated.class)).isEmpty();
+        assertThat(events(runUntil(60 * SECOND), MembershipEvent.Isolated.class))
+                .isEmpty();
     }
 
     // ---- seeds ----

@@ -3,12 +3,12 @@ package dev.grapevine.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Available;
-import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.topic.TopicMessage.Urgency;
+import dev.grapevine.topic.TopicMessage.Watermark;
 import dev.grapevine.transfer.Content;
 import dev.grapevine.transfer.ContentId;
 import dev.grapevine.transfer.TransferMessage;
@@ -41,7 +41,8 @@ class TopicMessageTest {
                     null),
             new TopicMessage.Payload(PUBLISHER.key(), PUBLISHER, 3, 1, 7, false, new byte[0], CONTENT),
             new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of()),
-            new TopicMessage.Announce(Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
+            new TopicMessage.Announce(
+                    Urgency.ACK_NEEDED, List.of(new Available(-1, 7, 3), new Available(5, 1L << 40, 0, 4000))),
             new TopicMessage.Want(Long.MIN_VALUE, 5, 5, true),
             new TopicMessage.Want(3, 1, 1_000_000, false),
             new TopicMessage.Prune(42),
@@ -90,7 +91,7 @@ class TopicMessageTest {
         List<byte[]> samples = new ArrayList<>();
         for (TopicMessage sample : SAMPLES) samples.add(bytes(sample));
         int runs = TestRuns.size(20_000, 100_000);
-int valid = 0;
+        int valid = 0;
         for (int i = 0; i < runs; i++) {
             byte[] bytes = samples.get(random.nextInt(samples.size())).clone();
             if (bytes.length == 0 || random.nextInt(4) == 0) random.nextBytes(bytes = new byte[random.nextInt(64)]);

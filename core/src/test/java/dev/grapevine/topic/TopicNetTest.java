@@ -41,7 +41,9 @@ class TopicNetTest {
         return new ProtocolNet<>(
                 TopicMessage::decode,
                 (self, random) -> new TopicProtocol(
-                        self.name(), self.generation(), new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partialView)),
+                        self.name(),
+                        self.generation(),
+                        new TopicSettings(2 * MS, 32 << 20, 86_400_000L * MS, partialView)),
                 Long.getLong("grapevine.seed", 5));
     }
 
@@ -106,8 +108,7 @@ class TopicNetTest {
         "FIFO, 5, 0, 200", "FIFO, 5, 5, 40", "FIFO, 5, 5, 90", "FIFO, 5, 5, 200", "RELIABLE, 0, 0, 40000",
         "FIFO, 5, 5, 40000"
     })
-    void aPartitionedMemberGetsEveryMessageOrALossEvent(
-            Guarantee guarantee, int before, int after, int outageSeconds) {
+    void aPartitionedMemberGetsEveryMessageOrALossEvent(Guarantee guarantee, int before, int after, int outageSeconds) {
         start(6);
         for (int i = 0; i < before; i++) publish(0, "t", guarantee, new byte[3]);
         net.run(5 * SECOND);
@@ -157,7 +158,10 @@ class TopicNetTest {
             assertThat(received).as("node %s", node).hasSize(7);
             if (guarantee == Guarantee.FIFO)
                 assertThat(List.copyOf(received.keySet())).isSorted();
-            received.forEach((sequence, bytes) -> assertThat(Arrays.mismatch(bytes, numbered((int) (sequence - 1), bytes.length))).as("first wrong byte of message %d", sequence).isEqualTo(-1));
+            received.forEach((sequence, bytes) -> assertThat(
+                            Arrays.mismatch(bytes, numbered((int) (sequence - 1), bytes.length)))
+                    .as("first wrong byte of message %d", sequence)
+                    .isEqualTo(-1));
         }
         assertThat(net.bytes()).as("every byte travels once").isLessThan(1_100L * 15_000 * 20);
     }
@@ -228,7 +232,9 @@ class TopicNetTest {
         net.inject(2, new Input.MembershipChanged<>(new MembershipEvent.Paused(600 * SECOND, 1)));
         PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.RELIABLE, MINUTE_MILLIS);
         for (int i = 0; i < 3; i++)
-            net.inject(2, new Input.Received<>(net.address(0), new TopicMessage.Gone(publisherId, 1, 5 * MINUTE_MILLIS, 0)));
+            net.inject(
+                    2,
+                    new Input.Received<>(net.address(0), new TopicMessage.Gone(publisherId, 1, 5 * MINUTE_MILLIS, 0)));
         assertThat(lost(2)).containsExactly("1..1");
     }
 
@@ -275,7 +281,8 @@ class TopicNetTest {
     void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
         start(3);
         PublisherId publisherId = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
-        var second = new TopicMessage.Payload(publisherId.key(), publisherId, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
+        var second = new TopicMessage.Payload(
+                publisherId.key(), publisherId, 2, 0, MINUTE_MILLIS - 1, true, new byte[3], null);
         net.inject(2, new Input.Received<>(net.address(0), second));
         net.run(5 * SECOND);
         assertThat(delivered(2)).hasSize(1);
@@ -440,7 +447,8 @@ class TopicNetTest {
         start(3);
         net.run(3 * HOUR);
         PublisherId publisherId = new PublisherId("t", "n0", 1, Guarantee.FIFO, MINUTE_MILLIS);
-        var response = new TopicMessage.Payload(publisherId.key(), publisherId, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
+        var response = new TopicMessage.Payload(
+                publisherId.key(), publisherId, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
             assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
             net.inject(2, new Input.Received<>(net.address(0), response));
@@ -483,7 +491,8 @@ class TopicNetTest {
         List<String> lost = new ArrayList<>();
         for (var item : net.events()) {
             if (item.node() != node) continue;
-            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last)) lost.add(first + ".." + last);
+            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last))
+                lost.add(first + ".." + last);
             if (item.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }
         return lost;

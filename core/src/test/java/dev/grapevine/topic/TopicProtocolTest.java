@@ -18,16 +18,16 @@ import dev.grapevine.topic.TopicCommand.Published;
 import dev.grapevine.topic.TopicMessage.Ack;
 import dev.grapevine.topic.TopicMessage.Acked;
 import dev.grapevine.topic.TopicMessage.Announce;
-import dev.grapevine.topic.TopicMessage.Gone;
 import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Gone;
 import dev.grapevine.topic.TopicMessage.Inquire;
 import dev.grapevine.topic.TopicMessage.Payload;
 import dev.grapevine.topic.TopicMessage.Prune;
 import dev.grapevine.topic.TopicMessage.Report;
-import dev.grapevine.topic.TopicMessage.Watermark;
-import dev.grapevine.topic.TopicMessage.Watermarks;
 import dev.grapevine.topic.TopicMessage.Urgency;
 import dev.grapevine.topic.TopicMessage.Want;
+import dev.grapevine.topic.TopicMessage.Watermark;
+import dev.grapevine.topic.TopicMessage.Watermarks;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -142,7 +142,8 @@ class TopicProtocolTest {
     private static List<Long> sequences(List<? extends Effect<TopicMessage>> effects) {
         List<Long> delivered = new ArrayList<>();
         for (Effect<TopicMessage> effect : effects)
-            if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered message)) delivered.add(message.sequence());
+            if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered message))
+                delivered.add(message.sequence());
         return delivered;
     }
 
@@ -187,7 +188,8 @@ class TopicProtocolTest {
                         send(B, offer),
                         send(C, offer),
                         send(D, offer));
-        assertThat(receive(B, new Want(LOCAL.key(), 1, 1, true), 6)).containsExactly(send(B, requested(LOCAL, 1, 0, 0)));
+        assertThat(receive(B, new Want(LOCAL.key(), 1, 1, true), 6))
+                .containsExactly(send(B, requested(LOCAL, 1, 0, 0)));
         assertThat(node.context.neighbors)
                 .filteredOn(node.context.logs.get(LOCAL.key())::pushesTo)
                 .containsExactly(B);
@@ -238,7 +240,8 @@ class TopicProtocolTest {
         receive(B, payload(2, 0), 3);
         tick(11 * MS);
         assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.ACK_NEEDED, 2, 1)));
-        assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS)).containsExactly(send(C, requested(OTHER, 2, 1, 59)));
+        assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS))
+                .containsExactly(send(C, requested(OTHER, 2, 1, 59)));
         receive(C, ack(KEY, 2), 61 * MS);
         assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("ACK_NEEDED"));
     }
@@ -247,7 +250,8 @@ class TopicProtocolTest {
     void aSecondAnnouncementOfAPushedMessageIsAckedImmediately() {
         receive(B, payload(1, 0), 1);
         assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
-        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3)).containsExactly(send(B, new Want(KEY, 2, 2, false)));
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3))
+                .containsExactly(send(B, new Want(KEY, 2, 2, false)));
     }
 
     @Test
@@ -290,7 +294,8 @@ class TopicProtocolTest {
         receive(B, pushed(earlier, 5), 3 * MINUTE);
         assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
-        PublisherId unclear = new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
+        PublisherId unclear =
+                new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
         receive(B, pushed(unclear, 5), 3 * MINUTE + 2);
         assertThat(receive(B, new Gone(unclear, 4, 70_000, 500_000), 3 * MINUTE + 3))
                 .contains(lost(unclear, 1, 4));
@@ -349,7 +354,8 @@ class TopicProtocolTest {
                 .containsExactly(send(C, new Gone(OTHER, 1, 60_000, 0)));
         // Another member retained it too long, because its host was suspended.
         for (int i = 2; i < 1_000; i++)
-            assertThat(sequences(receive(C, requested(OTHER, 1, 1, 0), i * MINUTE))).isEmpty();
+            assertThat(sequences(receive(C, requested(OTHER, 1, 1, 0), i * MINUTE)))
+                    .isEmpty();
     }
 
     @Test
@@ -357,7 +363,8 @@ class TopicProtocolTest {
         receive(B, payload(1, 0), 0);
         assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 4))), 1_000 * MS))
                 .contains(send(C, new Want(KEY, 2, 4, false)));
-        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 1_001 * MS)).isEmpty(); // C was asked just now
+        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 1_001 * MS))
+                .isEmpty(); // C was asked just now
     }
 
     @Test
@@ -381,7 +388,8 @@ class TopicProtocolTest {
         assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
                 .hasSize(99);
         assertThat(effects.getLast().toString()).contains("the publish queue is full");
-        assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1))).isEqualTo(256);
+        assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1)))
+                .isEqualTo(256);
         assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(2);
     }
 
@@ -397,7 +405,8 @@ class TopicProtocolTest {
         receive(B, new Report(LOCAL.key(), 1), 11 * MS);
         receive(B, new Report(LOCAL.key(), 1), 11 * MS);
         receive(C, new Report(LOCAL.key(), 999), 14 * MS); // it cannot have unpublished messages
-        assertThat(countDeliveries(15 * MS)).containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
+        assertThat(countDeliveries(15 * MS))
+                .containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
     }
 
     private List<Effect<TopicMessage>> countDeliveries(long nowNanos) {

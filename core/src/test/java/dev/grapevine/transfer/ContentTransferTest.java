@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.Address;
 import dev.grapevine.transfer.TransferMessage.Absent;
-import dev.grapevine.transfer.TransferMessage.Request;
 import dev.grapevine.transfer.TransferMessage.Chunk;
 import dev.grapevine.transfer.TransferMessage.Hashes;
+import dev.grapevine.transfer.TransferMessage.Request;
 import dev.grapevine.wire.Fields;
 import dev.grapevine.wire.MalformedPacketException;
 import java.nio.ByteBuffer;
@@ -304,7 +304,8 @@ class ContentTransferTest {
         Net net = new Net(1);
         Content content = put(net, 0, bytes(10 * ContentId.CHUNK_BYTES, 8));
         ContentTransfer holder = net.nodes.get(0).transfers;
-        for (int peer = 1; peer <= 2; peer++) holder.onMessage(Net.address(peer), new Request(content.id(), 0, 10, false), 0);
+        for (int peer = 1; peer <= 2; peer++)
+            holder.onMessage(Net.address(peer), new Request(content.id(), 0, 10, false), 0);
         assertThat(holder.serve(4 * ContentId.CHUNK_BYTES, 0)).isEqualTo(4 * ContentId.CHUNK_BYTES);
         List<Address> receivers = new ArrayList<>();
         for (ContentTransfer.Effect effect; (effect = holder.poll()) != null; )

@@ -192,7 +192,8 @@ class EnvelopeTest {
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
-            if (i == packets / 2) first.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
+            if (i == packets / 2)
+                first.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
             nonces.add(nonce(pack(first, "x")));
             nonces.add(nonce(pack(other, "x")));
         }

@@ -69,7 +69,8 @@ class WireTest {
     void aVarintThatIsPaddedOrTooLongIsMalformed() {
         assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(0x80, 0)));
         assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 2)));
-        assertMalformed(Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 129, 0)));
+        assertMalformed(
+                Reason.BAD_VALUE, 0, () -> Wire.varint(bytes(255, 255, 255, 255, 255, 255, 255, 255, 255, 129, 0)));
         assertMalformed(Reason.TOO_LARGE, 0, () -> Wire.varint(bytes(11), 10));
         assertMalformed(
                 Reason.TOO_LARGE,

@@ -10,14 +10,14 @@ import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 
 /**
- * The bound sockets of one machine. They are bound before the machine exists, since a machine often needs its own
- * address. A running {@link Host} owns them; before that, {@link #close} frees them.
+ * The UDP socket and TCP listener of one machine. They are bound before the machine is created, since it needs its own
+ * address. Ownership passes to the {@link SocketDriver}; until then, {@link #close} releases them.
  */
 public final class Sockets implements AutoCloseable {
-    // The datagram socket's random port may be taken for streams. That is rare, so try another port.
+    // An ephemeral UDP port may be in use for TCP, in which case the bind is retried with another one.
     private static final int ATTEMPTS = 64;
     private static final int BACKLOG = 1_024;
-    private static final int BUFFER_BYTES = 1 << 20; // the operating system may give less
+    private static final int BUFFER_BYTES = 1 << 20; // the kernel may cap it
 
     private final DatagramChannel datagrams;
     private final ServerSocketChannel listener;
@@ -30,10 +30,10 @@ public final class Sockets implements AutoCloseable {
     }
 
     /**
-     * Binds datagrams and streams to the same port.
+     * Binds UDP and TCP to the same port.
      *
      * @param at port {@code 0} picks one that is free for both
-     * @throws IOException if this computer does not have the address or the port is taken; the message names it
+     * @throws IOException if the address is not local or the port is in use
      */
     public static Sockets bind(Address at) throws IOException {
         for (int attempt = 1; ; attempt++) {
@@ -41,14 +41,14 @@ public final class Sockets implements AutoCloseable {
             Address bound = boundTo(at, datagrams.getLocalAddress());
             try {
                 return new Sockets(datagrams, listener(bound), bound);
-            } catch (IOException taken) {
+            } catch (IOException e) {
                 datagrams.close();
-                if (at.port() != 0 || attempt == ATTEMPTS) throw taken;
+                if (at.port() != 0 || attempt == ATTEMPTS) throw e;
             }
         }
     }
 
-    /** The bound address with the actual port. */
+    /** Returns the bound address, with the actual port. */
     public Address address() {
         return address;
     }
@@ -79,9 +79,9 @@ public final class Sockets implements AutoCloseable {
             channel.setOption(StandardSocketOptions.SO_SNDBUF, BUFFER_BYTES);
             channel.bind(NetAddresses.socketAddress(at));
             return channel;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             channel.close();
-            throw named(failed, "UDP", at);
+            throw withAddress(e, "UDP", at);
         }
     }
 
@@ -92,16 +92,16 @@ public final class Sockets implements AutoCloseable {
             channel.configureBlocking(false);
             channel.bind(NetAddresses.socketAddress(at), BACKLOG);
             return channel;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             channel.close();
-            throw named(failed, "TCP", at);
+            throw withAddress(e, "TCP", at);
         }
     }
 
-    private static IOException named(IOException failed, String protocol, Address at) {
-        IOException named = new BindException("cannot bind " + protocol + " " + at + ": " + failed.getMessage());
-        named.initCause(failed);
-        return named;
+    private static IOException withAddress(IOException e, String protocol, Address at) {
+        IOException described = new BindException("cannot bind " + protocol + " " + at + ": " + e.getMessage());
+        described.initCause(e);
+        return described;
     }
 
     private static Address boundTo(Address at, java.net.SocketAddress local) {

@@ -14,30 +14,30 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 
 /**
- * Puts TLS around the streams of a machine, which knows nothing of it. Both sides must show a certificate, as the
- * servers of Redis and Cassandra clusters demand of each other.
+ * Wraps a machine's TCP streams in mutual TLS, transparently to the machine. Redis and Cassandra clusters require
+ * client certificates between their nodes.
  */
 public final class TlsMachine implements Machine {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     private final Machine inner;
     private final SSLContext context;
-    private final Effects wanted = new Effects(); // by the inner machine
-    private final Map<Long, Stream> streams = new HashMap<>(); // only looked up
+    private final Effects innerEffects = new Effects(); // effects of the inner machine
+    private final Map<Long, Stream> streams = new HashMap<>(); // never iterated
 
     public TlsMachine(Machine inner, SSLContext context) {
         this.inner = inner;
         this.context = context;
     }
 
-    /** One side has ended a connection because of the other's certificate or bytes. */
-    public record Refused(String reason) implements Event {}
+    /** A TLS handshake or record was rejected, by either side. */
+    public record Rejected(String reason) implements Event {}
 
-    /** One stream's encryption. */
+    /** The TLS state of one stream. */
     private static final class Stream {
         final SSLEngine engine;
-        ByteBuffer received; // encrypted bytes without an end yet; ready to be written to
-        boolean isAnnounced; // the machine knows that it may write
+        ByteBuffer received; // an incomplete TLS record, in write mode
+        boolean isAnnounced; // the inner machine was told that the stream is connected
 
         Stream(SSLEngine engine) {
             this.engine = engine;
@@ -50,7 +50,7 @@ public final class TlsMachine implements Machine {
         switch (input) {
             case Input.StreamConnected(long id) -> begin(id, true, nowNanos, effects);
             case Input.StreamAccepted(long id, var from) -> {
-                give(input, nowNanos, effects);
+                deliver(input, nowNanos, effects);
                 begin(id, false, nowNanos, effects);
             }
             case Input.StreamBytes(long id, ByteBuffer bytes) -> {
@@ -59,9 +59,9 @@ public final class TlsMachine implements Machine {
             }
             case Input.StreamClosed(long id, var reason) -> {
                 streams.remove(id);
-                give(input, nowNanos, effects);
+                deliver(input, nowNanos, effects);
             }
-            default -> give(input, nowNanos, effects);
+            default -> deliver(input, nowNanos, effects);
         }
     }
 
@@ -77,43 +77,43 @@ public final class TlsMachine implements Machine {
         Stream stream = new Stream(engine);
         stream.isAnnounced = !isClient;
         streams.put(id, stream);
-        receive(id, stream, NOTHING, nowNanos, effects);
+        receive(id, stream, EMPTY, nowNanos, effects);
     }
 
-    /** Gives an input to the machine, and encrypts what it writes. */
-    private void give(Input input, long nowNanos, Effects effects) {
-        inner.handle(input, nowNanos, wanted);
-        for (Effect each : wanted.list()) {
-            if (!(each instanceof Effect.WriteStream(long id, ByteBuffer bytes))) {
-                effects.add(each);
+    /** Passes an input to the inner machine and encrypts what it writes. */
+    private void deliver(Input input, long nowNanos, Effects effects) {
+        inner.handle(input, nowNanos, innerEffects);
+        for (Effect effect : innerEffects.list()) {
+            if (!(effect instanceof Effect.WriteStream(long id, ByteBuffer bytes))) {
+                effects.add(effect);
                 continue;
             }
             Stream stream = streams.get(id);
             if (stream == null) continue;
             try {
                 while (bytes.hasRemaining()) wrap(id, stream, bytes, effects);
-            } catch (SSLException broken) {
+            } catch (SSLException e) {
                 end(id, effects);
             }
         }
-        wanted.clear();
+        innerEffects.clear();
     }
 
     private void receive(long id, Stream stream, ByteBuffer bytes, long nowNanos, Effects effects) {
         try {
             do {
-                int some = Math.min(bytes.remaining(), stream.received.remaining());
-                stream.received.put(bytes.slice(bytes.position(), some));
-                bytes.position(bytes.position() + some);
+                int count = Math.min(bytes.remaining(), stream.received.remaining());
+                stream.received.put(bytes.slice(bytes.position(), count));
+                bytes.position(bytes.position() + count);
                 proceed(id, stream, nowNanos, effects);
             } while (bytes.hasRemaining() && streams.get(id) == stream);
-        } catch (SSLException refused) {
-            effects.add(new Effect.Publish(new Refused(String.valueOf(refused.getMessage()))));
+        } catch (SSLException e) {
+            effects.add(new Effect.Publish(new Rejected(String.valueOf(e.getMessage()))));
             end(id, effects);
         }
     }
 
-    /** Reads and answers until more bytes have to arrive. */
+    /** Drives the handshake and decrypts records until more input is needed. */
     private void proceed(long id, Stream stream, long nowNanos, Effects effects) throws SSLException {
         SSLEngine engine = stream.engine;
         if (engine.getHandshakeStatus() == SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING && !stream.isAnnounced)
@@ -123,14 +123,14 @@ public final class TlsMachine implements Machine {
                 case NEED_TASK -> {
                     for (Runnable task; (task = engine.getDelegatedTask()) != null; ) task.run();
                 }
-                case NEED_WRAP -> wrap(id, stream, NOTHING, effects);
+                case NEED_WRAP -> wrap(id, stream, EMPTY, effects);
                 default -> {
                     if (!unwrap(id, stream, nowNanos, effects)) return;
                 }
             }
             if (!stream.isAnnounced && engine.getHandshakeStatus() == SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING) {
                 stream.isAnnounced = true;
-                give(new Input.StreamConnected(id), nowNanos, effects);
+                deliver(new Input.StreamConnected(id), nowNanos, effects);
             }
         }
     }
@@ -142,7 +142,7 @@ public final class TlsMachine implements Machine {
         if (packet.position() > 0) effects.add(new Effect.WriteStream(id, packet.flip()));
     }
 
-    /** Returns false if the next record has not arrived as a whole. */
+    /** Decrypts one record. Returns false if it is incomplete. */
     private boolean unwrap(long id, Stream stream, long nowNanos, Effects effects) throws SSLException {
         ByteBuffer plain = ByteBuffer.allocate(stream.engine.getSession().getApplicationBufferSize());
         SSLEngineResult result;
@@ -153,7 +153,7 @@ public final class TlsMachine implements Machine {
         }
         switch (result.getStatus()) {
             case OK -> {
-                if (plain.position() > 0) give(new Input.StreamBytes(id, plain.flip()), nowNanos, effects);
+                if (plain.position() > 0) deliver(new Input.StreamBytes(id, plain.flip()), nowNanos, effects);
                 return result.bytesConsumed() > 0;
             }
             case BUFFER_UNDERFLOW -> {

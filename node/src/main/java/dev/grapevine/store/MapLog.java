@@ -11,54 +11,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a map in one file that contains every change. Once the file is much larger than the map, the map is written to
- * a new file, piece by piece. The new file takes the old one's name after all of it has been forced to disk. So at every
- * moment, the file is complete for a reader or a backup.
+ * Stores a map as a single append-only log file. When the file has grown to about twice its initial snapshot, it is
+ * compacted: the map is written incrementally to a new file, which is fsynced and then atomically renamed. A reader or
+ * backup therefore always sees a complete file.
  *
- * <p>Not thread-safe: {@link DurableLog} provides the thread.
+ * <p>Not thread-safe: {@link WriteAheadLog} calls it from its writer thread.
  */
 final class MapLog implements AutoCloseable {
     static final String LOG = "log";
-    static final String FRESH = "log.new";
-    static final String DAMAGED = "log.damaged";
+    static final String COMPACTING = "log.new";
+    static final String CORRUPT = "log.damaged";
 
     private static final Logger LOGGER = LoggerFactory.getLogger(MapLog.class);
 
     /**
-     * The map on its way to a new file.
+     * A compaction in progress.
      *
-     * @param since later changes
+     * @param since changes appended after the snapshot was taken
      */
-    private record Copy(LogFile to, Iterator<StorageRecord> rest, Map<Key, byte @Nullable []> since) {}
+    private record Compaction(LogFile to, Iterator<StorageRecord> remaining, Map<Key, byte @Nullable []> since) {}
 
     private final Disk disk;
-    private final long pieceBytes;
-    private @Nullable LogFile log; // null after a failure, until a copy is finished
-    private @Nullable Copy copy;
+    private final long stepBytes;
+    private @Nullable LogFile log; // null after a failure, until a compaction has replaced it
+    private @Nullable Compaction compaction;
     private long lastId;
-    private long copyAtBytes;
+    private long compactAtBytes;
 
-    /** @param pieceBytes of changes before the map is copied, and in each piece of a copy */
-    MapLog(Disk disk, long pieceBytes) {
+    /** @param stepBytes minimum growth before a compaction, and the size of each compaction step */
+    MapLog(Disk disk, long stepBytes) {
         this.disk = disk;
-        this.pieceBytes = pieceBytes;
+        this.stepBytes = stepBytes;
     }
 
     /**
-     * Reads the stored map into {@code state}.
+     * Recovers the stored map into {@code state}.
      *
-     * @throws IOException if it cannot be read, or another version of this library wrote it
+     * @throws IOException if the log is unreadable or has an unsupported format version
      */
     Recovery open(Map<Key, byte[]> state) throws IOException {
         Long id = id(0, null);
-        if (id == null && !isThere()) return new Recovery(0, 0, disk.wasUsed());
+        if (id == null && !logExists()) return new Recovery(0, 0, disk.wasUsed());
         LogReader.Extent found = read(id, state);
-        // The first page may belong to an older file. Then the seemingly torn end contains another head.
-        Long other = found.tornBytes() == 0 ? null : id(found.goodBytes(), id);
+        // The first page may be stale data of an older file. The apparently torn tail then contains the real header.
+        Long other = found.tornBytes() == 0 ? null : id(found.validBytes(), id);
         if (other != null) {
             Map<Key, byte[]> more = new LinkedHashMap<>();
             LogReader.Extent better = read(other, more);
-            if (better.goodBytes() > found.goodBytes()) {
+            if (better.validBytes() > found.validBytes()) {
                 found = better;
                 id = other;
                 state.clear();
@@ -66,14 +66,14 @@ final class MapLog implements AutoCloseable {
             }
         }
         if (id != null) lastId = id;
-        long damaged = id == null ? Math.max(1, found.tornBytes()) : found.damagedBytes();
-        if (damaged > 0) disk.keep(LOG, DAMAGED); // a new file will replace it
-        else if (id != null) use(LogFile.append(disk, LOG, id, found.goodBytes()), found.startBytes());
-        deleteFresh(); // a process may have died while it copied
-        return new Recovery(id == null ? 0 : found.tornBytes(), damaged, false);
+        long corruptBytes = id == null ? Math.max(1, found.tornBytes()) : found.corruptBytes();
+        if (corruptBytes > 0) disk.preserve(LOG, CORRUPT); // a compaction will replace it
+        else if (id != null) use(LogFile.append(disk, LOG, id, found.validBytes()), found.snapshotBytes());
+        deleteCompactionFile(); // left over from a crash during compaction
+        return new Recovery(id == null ? 0 : found.tornBytes(), corruptBytes, false);
     }
 
-    private boolean isThere() throws IOException {
+    private boolean logExists() throws IOException {
         try (ReadableByteChannel file = disk.read(LOG)) {
             return file != null;
         }
@@ -95,44 +95,39 @@ final class MapLog implements AutoCloseable {
         }
     }
 
-    /** @param startBytes of the file's initial contents */
-    private void use(LogFile file, long startBytes) {
+    /** @param snapshotBytes size of the file's initial snapshot */
+    private void use(LogFile file, long snapshotBytes) {
         log = file;
-        copyAtBytes = startBytes + Math.max(pieceBytes, startBytes);
+        compactAtBytes = snapshotBytes + Math.max(stepBytes, snapshotBytes);
     }
 
     /**
-     * Checks that this process still owns the directory and its file.
+     * Verifies that this process still holds the directory lock and that the log file still exists.
      *
-     * @throws IOException if another process has taken them, or if they were removed
+     * @throws IOException if not
      */
     void check() throws IOException {
         if (disk.check()) return;
         closeLog();
-        throw new IOException("somebody removed the files; all is written again");
+        throw new IOException("the log was deleted; rewriting it");
     }
 
-    /**
-     * Whether changes are stored once they are appended and forced. If not, they are stored once a copy is finished.
-     */
+    /** Returns whether appends reach the log. If not, changes are only durable once a compaction completes. */
     boolean isUsable() {
         return log != null;
     }
 
-    /** Whether it is time to copy the map. */
-    boolean shouldCopy() {
-        return copy == null && (log == null || log.size() >= copyAtBytes);
+    /** Returns whether a compaction is due. */
+    boolean shouldCompact() {
+        return compaction == null && (log == null || log.size() >= compactAtBytes);
     }
 
-    /** Whether a copy is in progress. */
-    boolean isCopying() {
-        return copy != null;
+    /** Returns whether a compaction is in progress. */
+    boolean isCompacting() {
+        return compaction != null;
     }
 
-    /**
-     * Appends changes, null for a removal. After a crash a reader accepts all or none of them. If this throws, none are
-     * stored.
-     */
+    /** Appends a batch of changes atomically; a null value is a delete. If this throws, none are stored. */
     void append(Map<Key, byte @Nullable []> changes) throws IOException {
         LogFile to = log;
         if (to != null) {
@@ -142,88 +137,90 @@ final class MapLog implements AutoCloseable {
                 if (to.isBroken()) closeLog();
             }
         }
-        if (copy != null) copy.since.putAll(changes);
+        if (compaction != null) compaction.since.putAll(changes);
     }
 
-    /** Everything appended before survives a power failure once this returns. */
-    void force() throws IOException {
+    /** Fsyncs the log. */
+    void fsync() throws IOException {
         LogFile to = log;
         if (to == null) return;
         try {
-            to.force();
+            to.fsync();
         } finally {
             if (to.isBroken()) closeLog();
         }
     }
 
     /**
-     * Starts a copy of the map.
+     * Starts a compaction.
      *
-     * @param all the map at a moment after everything that was appended before
+     * @param snapshot a snapshot of the map that includes all changes appended so far
      */
-    void beginCopy(Iterator<StorageRecord> all) throws IOException {
-        giveUpCopy();
+    void startCompaction(Iterator<StorageRecord> snapshot) throws IOException {
+        abortCompaction();
         lastId = Math.max(lastId + 1, System.currentTimeMillis());
         try {
-            copy = new Copy(LogFile.create(disk, FRESH, lastId), all, new LinkedHashMap<>());
-        } catch (IOException failed) {
-            failedToCopy(failed);
+            compaction = new Compaction(LogFile.create(disk, COMPACTING, lastId), snapshot, new LinkedHashMap<>());
+        } catch (IOException e) {
+            onCompactionFailed(e);
         }
     }
 
-    /** Writes the next piece of a copy. Returns whether the copy is now complete and has replaced the log. */
-    boolean copy() throws IOException {
-        Copy now = copy;
-        if (now == null) return false;
+    /** Performs one compaction step. Returns whether the compaction is complete and has replaced the log. */
+    boolean compactStep() throws IOException {
+        Compaction current = compaction;
+        if (current == null) return false;
         try {
-            Map<Key, byte @Nullable []> piece = new LinkedHashMap<>();
-            for (long bytes = 0; bytes < pieceBytes && now.rest.hasNext(); ) {
-                StorageRecord next = now.rest.next();
+            Map<Key, byte @Nullable []> batch = new LinkedHashMap<>();
+            for (long bytes = 0; bytes < stepBytes && current.remaining.hasNext(); ) {
+                StorageRecord next = current.remaining.next();
                 byte[] value = next.value();
-                piece.put(new Key(next.key()), value);
+                batch.put(new Key(next.key()), value);
                 bytes += next.key().length + (value == null ? 0 : value.length);
             }
-            now.to.append(piece);
-            if (now.rest.hasNext()) return false;
-            now.to.append(now.since);
-            now.to.end();
-        } catch (IOException failed) {
-            failedToCopy(failed);
+            current.to.append(batch);
+            if (current.remaining.hasNext()) return false;
+            current.to.append(current.since);
+            current.to.endSnapshot();
+        } catch (IOException e) {
+            onCompactionFailed(e);
             return false;
         }
         closeLog();
-        disk.rename(FRESH, LOG);
-        copy = null;
-        use(now.to, now.to.size());
+        disk.rename(COMPACTING, LOG);
+        compaction = null;
+        use(current.to, current.to.size());
         return true;
     }
 
-    /** If there is no room for a copy but the log still works, the log simply stays long. */
-    private void failedToCopy(IOException failed) throws IOException {
-        giveUpCopy();
-        if (log == null) throw failed;
-        copyAtBytes = log.size() + pieceBytes;
-        LOGGER.warn("{}: the log cannot be shortened for now: {}", disk, failed.toString());
+    /**
+     * A failed compaction, for example on a full disk, is not fatal while the current log works; it is retried later.
+     */
+    private void onCompactionFailed(IOException e) throws IOException {
+        abortCompaction();
+        if (log == null) throw e;
+        compactAtBytes = log.size() + stepBytes;
+        LOGGER.warn("{}: compaction failed, will retry: {}", disk, e.toString());
     }
 
-    /** Drops an unfinished copy. */
-    void giveUpCopy() {
-        Copy half = copy;
-        copy = null;
-        if (half == null) return;
+    /** Aborts the compaction in progress, if any. */
+    void abortCompaction() {
+        Compaction aborted = compaction;
+        compaction = null;
+        if (aborted == null) return;
         try {
-            half.to.close();
+            aborted.to.close();
         } catch (IOException ignored) {
             // it is deleted next
         }
-        deleteFresh();
+        deleteCompactionFile();
     }
 
-    private void deleteFresh() {
+    private void deleteCompactionFile() {
         try {
-            disk.delete(FRESH); // it takes room
-        } catch (IOException later) {
-            LOGGER.debug("{}: {} is left behind", disk, FRESH, later);
+            disk.delete(COMPACTING); // frees disk space
+        } catch (IOException e) {
+            LOGGER.debug("{}: failed to delete {}", disk, COMPACTING, e);
         }
     }
 
@@ -239,7 +236,7 @@ final class MapLog implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        giveUpCopy();
+        abortCompaction();
         closeLog();
         disk.close();
     }

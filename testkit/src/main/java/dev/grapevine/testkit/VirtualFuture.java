@@ -7,9 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/**
- * A future in virtual time: waiting for it lets virtual time pass. All futures derived from it are of the same kind.
- */
+/** A future whose blocking methods advance virtual time. Dependent futures behave the same way. */
 final class VirtualFuture<T> extends CompletableFuture<T> {
     private final VirtualTime time;
 
@@ -43,22 +41,23 @@ final class VirtualFuture<T> extends CompletableFuture<T> {
     public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         Duration limit = Duration.of(timeout, unit.toChronoUnit());
         if (!isDone() && !time.await(this::isDone, limit))
-            throw new TimeoutException("nothing came within " + limit.toMillis() + " ms of virtual time");
+            throw new TimeoutException("timed out after " + limit.toMillis() + " ms of virtual time");
         return super.get();
     }
 
     @Override
     public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
-        return later(timeout, unit, () -> completeExceptionally(new TimeoutException()));
+        return schedule(timeout, unit, () -> completeExceptionally(new TimeoutException()));
     }
 
     @Override
     public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
-        return later(timeout, unit, () -> complete(value));
+        return schedule(timeout, unit, () -> complete(value));
     }
 
-    private CompletableFuture<T> later(long timeout, TimeUnit unit, Runnable end) {
-        if (!isDone()) time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a follower of a future", end);
+    private CompletableFuture<T> schedule(long timeout, TimeUnit unit, Runnable action) {
+        if (!isDone())
+            time.after(Duration.of(timeout, unit.toChronoUnit()), null, "a dependent stage of a future", action);
         return this;
     }
 }

@@ -2,7 +2,6 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.Builder;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
 import dev.grapevine.membership.MembershipSettings.Profile;
@@ -40,12 +39,12 @@ class LiveCommandsTest {
         return new Ran(exit, out.toString(), err.toString());
     }
 
-    private static Builder node(String name) {
-        return Grapevine.named(name).profile(Profile.LOCAL);
+    private static Grapevine.Builder node(String name) {
+        return Grapevine.builder(name).profile(Profile.LOCAL);
     }
 
     private static String at(Grapevine node) {
-        return "--at=" + node.address();
+        return "--addr=" + node.address();
     }
 
     @Test
@@ -57,7 +56,7 @@ class LiveCommandsTest {
                         .start()) {
             a.awaitMembers(2, SOON);
             b.kill();
-            a.await(members -> members.stream().anyMatch(each -> each.status() == Status.FAILED), SOON);
+            a.awaitMembers(members -> members.stream().anyMatch(each -> each.status() == Status.FAILED), SOON);
             Ran text = run("members", at(a));
             assertThat(text.exit()).describedAs(text.err()).isZero();
             assertThat(text.out()).contains("a at " + a.address() + " knows 2 members: 1 alive, 1 failed", "role=db");
@@ -76,7 +75,7 @@ class LiveCommandsTest {
     @Test
     void topShowsHowFastCountersGrow() {
         try (Grapevine a = node("a").start()) {
-            Ran ran = run("top", at(a), "--times=2", "--every=50ms", "--json");
+            Ran ran = run("top", at(a), "--count=2", "--interval=50ms", "--json");
             assertThat(ran.exit()).describedAs(ran.err()).isZero();
             assertThat(ran.out()).contains("\"members_alive\" : 1");
             assertThat(run("top", at(a), "--once").out()).contains("per second", "members_alive");
@@ -89,7 +88,7 @@ class LiveCommandsTest {
             StringWriter out = new StringWriter();
             Path page = folder.resolve("page.html");
             CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> Main.run(
-                    new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--every=20ms", "--report=" + page));
+                    new PrintWriter(out), new PrintWriter(out), "watch", at(a), "--interval=20ms", "--report=" + page));
             while (!out.toString().contains("changes follow")) Thread.onSpinWait();
             try (Grapevine b = node("b").seeds(a.address().toString()).start()) {
                 while (!out.toString().contains("b alive: its address is " + b.address())) Thread.onSpinWait();
@@ -107,7 +106,7 @@ class LiveCommandsTest {
         Path right = Files.writeString(folder.resolve("right"), KEY);
         Path wrong = Files.writeString(folder.resolve("wrong"), "cd".repeat(32));
         byte[] key = HexFormat.of().parseHex(KEY);
-        try (Grapevine sealed = node("a").cluster("shop").key(key).start();
+        try (Grapevine sealed = node("a").cluster("shop").encryptionKey(key).start();
                 Grapevine clear = node("b").start()) {
             assertThat(run("members", at(sealed), "--cluster=shop", "--key-file=" + right)
                             .out())
@@ -131,7 +130,7 @@ class LiveCommandsTest {
 
     @Test
     void theOwnerOfANodeMayRefuse() {
-        try (Grapevine a = node("a").refuseInspection().start()) {
+        try (Grapevine a = node("a").disableInspection().start()) {
             Ran ran = run("members", at(a));
             assertThat(ran.exit()).isEqualTo(1);
             assertThat(ran.err()).contains("owner refuses");
@@ -140,10 +139,10 @@ class LiveCommandsTest {
 
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
-        "--at=127.0.0.1:x, no address like",
-        "--at=:7946, unknown host",
-        "--at=no.such.host.invalid, unknown host",
-        "--at=127.0.0.1:99999, no address like",
+        "--addr=127.0.0.1:x, no address like",
+        "--addr=:7946, unknown host",
+        "--addr=no.such.host.invalid, unknown host",
+        "--addr=127.0.0.1:99999, no address like",
         "--key-file=., cannot read the key file"
     })
     void badInputGetsOneLineAndExitCode2(String option, String reason) {

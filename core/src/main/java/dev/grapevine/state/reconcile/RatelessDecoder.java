@@ -15,7 +15,8 @@ import java.util.List;
  * symbols can produce false ids, at most as many as there are symbols, but change nothing else. Not thread-safe.
  */
 final class RatelessDecoder {
-    private CodedSymbols residual = new CodedSymbols(0, 64); // of the difference, minus the ids found; has spare capacity
+    private CodedSymbols residual =
+            new CodedSymbols(0, 64); // of the difference, minus the ids found; has spare capacity
     private int received;
     private final List<Found> found = new ArrayList<>();
     private final Deque<Integer> pure = new ArrayDeque<>(); // symbols that may have one id

@@ -1,11 +1,11 @@
 package dev.grapevine.state.reconcile;
 
 import dev.grapevine.core.Address;
-import dev.grapevine.state.reconcile.ReconcileMessage.StatusReply;
 import dev.grapevine.state.reconcile.ReconcileMessage.Compare;
 import dev.grapevine.state.reconcile.ReconcileMessage.Listing;
-import dev.grapevine.state.reconcile.ReconcileMessage.Symbols;
 import dev.grapevine.state.reconcile.ReconcileMessage.Status;
+import dev.grapevine.state.reconcile.ReconcileMessage.StatusReply;
+import dev.grapevine.state.reconcile.ReconcileMessage.Symbols;
 import dev.grapevine.state.reconcile.ReconcileMessage.Want;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -125,7 +125,8 @@ public final class Reconciler {
     public List<Effect> start(Address peer, long nowNanos) {
         if (outgoing != null) return List.of();
         lastNumber = lastNumber + 1 & 0xFF;
-        OutgoingExchange exchange = new OutgoingExchange(peer, lastNumber, ids.summary().copy());
+        OutgoingExchange exchange =
+                new OutgoingExchange(peer, lastNumber, ids.summary().copy());
         outgoing = exchange;
         return request(exchange, exchange.request, nowNanos);
     }
@@ -140,7 +141,8 @@ public final class Reconciler {
         OutgoingExchange exchange = outgoing;
         if (exchange == null || nowNanos < exchange.deadlineNanos) return List.of();
         // Large batches of symbols go over TCP. If that stream failed, a retry would not help.
-        if (exchange.localEncoder != null || exchange.attempts >= MAX_ATTEMPTS) return end(exchange, Method.NONE, NONE, NONE);
+        if (exchange.localEncoder != null || exchange.attempts >= MAX_ATTEMPTS)
+            return end(exchange, Method.NONE, NONE, NONE);
         return send(exchange, nowNanos);
     }
 
@@ -174,7 +176,9 @@ public final class Reconciler {
         RatelessEncoder localEncoder = exchange.localEncoder;
         decoder.add(
                 remote,
-                localEncoder == null ? exchange.summary.symbols().part(remote.from, remote.size()) : localEncoder.next(remote.size()));
+                localEncoder == null
+                        ? exchange.summary.symbols().part(remote.from, remote.size())
+                        : localEncoder.next(remote.size()));
         if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
         int more = localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
         if (decoder.isCorrupt() || received + more > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
@@ -195,7 +199,8 @@ public final class Reconciler {
         // The factor prevents needless lists if the estimate is too high.
         boolean lists = fewer <= ReconcileMessage.MAX_IDS && fewer < 1.4 * differences;
         if (differences == 0) return new StatusReply(number, Status.SAME);
-        if (lists) return fewer < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
+        if (lists)
+            return fewer < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
         while (incoming.size() >= MAX_INCOMING) incoming.pollFirstEntry();
         incoming.put(from, new IncomingExchange(number, local.copy()));
         // Enough in most cases (Yang et al., SIGCOMM 2024: 1.35 each for very many, 1.75 for few).
@@ -214,14 +219,19 @@ public final class Reconciler {
         }
         exchange.usedNanos = nowNanos;
         RatelessEncoder encoder = exchange.encoder;
-        if (encoder != null && encoder.produced() == from) return new Symbols(number, encoder.size(), encoder.next(count));
+        if (encoder != null && encoder.produced() == from)
+            return new Symbols(number, encoder.size(), encoder.next(count));
         incoming.remove(to);
         return new StatusReply(number, Status.BUSY);
     }
 
     private boolean hasRoom(long nowNanos) {
-        incoming.values().removeIf(exchange -> exchange.encoder != null && nowNanos - exchange.usedNanos > 2 * timeoutNanos);
-        return incoming.values().stream().filter(exchange -> exchange.encoder != null).count() < MAX_LARGE;
+        incoming.values()
+                .removeIf(exchange -> exchange.encoder != null && nowNanos - exchange.usedNanos > 2 * timeoutNanos);
+        return incoming.values().stream()
+                        .filter(exchange -> exchange.encoder != null)
+                        .count()
+                < MAX_LARGE;
     }
 
     // ---- messages ----

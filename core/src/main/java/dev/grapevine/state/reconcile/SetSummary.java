@@ -17,7 +17,8 @@ final class SetSummary {
     static final int VOTES = 12;
 
     private static final long DIGEST_MASK = (1L << 40) - 1;
-    private static final CodedSymbols NONE = new CodedSymbols(0, CACHED_SYMBOLS); // shared, since most nodes have no ids
+    private static final CodedSymbols NONE =
+            new CodedSymbols(0, CACHED_SYMBOLS); // shared, since most nodes have no ids
 
     private long digest;
     private final int[] votes = new int[VOTES];

@@ -43,7 +43,7 @@ class RatelessTest {
         "16384, 1.353, .006, 3"
     })
     void symbolsPerDifferenceAreThePublishedOnes(int differences, double expected, double deviation, int nightlyRuns) {
-int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
+        int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         SplittableRandom random = new SplittableRandom(differences);
         long symbols = 0;
         int first = differences < 1000 ? 1 : differences * 6 / 5;
@@ -108,7 +108,8 @@ int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
                 symbols.counts[i] = random.nextInt(3);
             }
             decoder.add(symbols, local.next(20));
-            assertThat(decoder.remoteOnly().length + decoder.localOnly().length).isLessThanOrEqualTo(decoder.received());
+            assertThat(decoder.remoteOnly().length + decoder.localOnly().length)
+                    .isLessThanOrEqualTo(decoder.received());
         }
         assertThat(decoder.isComplete()).isFalse();
     }

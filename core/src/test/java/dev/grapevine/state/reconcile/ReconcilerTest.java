@@ -2,8 +2,8 @@ package dev.grapevine.state.reconcile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.state.reconcile.ReconcileMessage.Status;
 import dev.grapevine.state.reconcile.Reconciler.Effect;
 import dev.grapevine.state.reconcile.Reconciler.Method;
@@ -180,8 +180,8 @@ class ReconcilerTest {
                 .filter(e -> e instanceof Effect.Send s && s.message() instanceof ReconcileMessage.Symbols)
                 .count();
         long busy = effects.stream()
-                .filter(e ->
-                        e instanceof Effect.Send s && s.message().equals(new ReconcileMessage.StatusReply(1, Status.BUSY)))
+                .filter(e -> e instanceof Effect.Send s
+                        && s.message().equals(new ReconcileMessage.StatusReply(1, Status.BUSY)))
                 .count();
         assertThat(symbols).isEqualTo(2);
         assertThat(busy).isEqualTo(98);

@@ -2,13 +2,13 @@ package dev.grapevine.cli.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.agent.http.View;
+import dev.grapevine.agent.http.MemberView;
+import dev.grapevine.serf.memberlist.Encryptor;
 import dev.grapevine.serf.memberlist.Keyring;
 import dev.grapevine.serf.memberlist.PushPull;
 import dev.grapevine.serf.memberlist.PushPull.NodeState;
-import dev.grapevine.serf.memberlist.Sealer;
 import dev.grapevine.serf.memberlist.StreamCodec;
-import dev.grapevine.serf.memberlist.Wire;
+import dev.grapevine.serf.memberlist.WireSettings;
 import dev.grapevine.serf.msgpack.Bytes;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 /** Opinions that real agents have only for a moment, from ports that always give the same answer. */
 @Timeout(60)
 class SerfTapTest {
-    private final Wire wire = new Wire(Bytes.EMPTY, false, 1);
+    private final WireSettings wire = new WireSettings(Bytes.EMPTY, false, 1);
     private final Keyring keys = new Keyring(List.of(Bytes.of(new byte[16])));
 
     @Test
@@ -43,8 +43,8 @@ class SerfTapTest {
                 assertThat(tap.look(new InetSocketAddress(here, most.getLocalPort()))
                                 .views())
                         .filteredOn(each ->
-                                !each.doubts().isEmpty() || !each.error().isEmpty())
-                        .containsExactly(View.of("odd", Map.of("m0", "unknown")));
+                                !each.suspicions().isEmpty() || !each.error().isEmpty())
+                        .containsExactly(MemberView.of("odd", Map.of("m0", "unknown")));
         }
     }
 
@@ -53,8 +53,11 @@ class SerfTapTest {
         InetAddress here = InetAddress.getByName("127.0.0.1");
         try (ServerSocket port = new ServerSocket(0, 100, here)) {
             answer(port, List.of(alive("a", port), new NodeState("odd", Bytes.of(new byte[5]), 1, null, 1, 0, null)));
-            ClusterView view = new SerfTap(wire, keys, false).look(new InetSocketAddress(here, port.getLocalPort()));
-            assertThat(view.members()).extracting(ClusterView.Seen::name).containsExactly("a");
+            InspectionSnapshot view =
+                    new SerfTap(wire, keys, false).look(new InetSocketAddress(here, port.getLocalPort()));
+            assertThat(view.members())
+                    .extracting(InspectionSnapshot.MemberInfo::name)
+                    .containsExactly("a");
         }
     }
 
@@ -63,8 +66,8 @@ class SerfTapTest {
     }
 
     private void answer(ServerSocket port, List<NodeState> members) {
-        Bytes state = new StreamCodec(wire, new Sealer(keys, new SecureRandom()))
-                .seal(new PushPull(false, members, Bytes.EMPTY), false);
+        Bytes state = new StreamCodec(wire, new Encryptor(keys, new SecureRandom()))
+                .encode(new PushPull(false, members, Bytes.EMPTY), false);
         Thread.ofPlatform().daemon().start(() -> {
             while (!port.isClosed())
                 try (Socket asker = port.accept()) {

@@ -1,0 +1,84 @@
+package dev.grapevine.cli.output;
+
+import dev.grapevine.recording.RecordingException;
+import dev.grapevine.wire.KeyRing;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Option;
+
+/** Reads encryption keys from files or the environment, never from arguments, which other processes can see. */
+public final class KeyOptions {
+    public static final String VARIABLE = "GRAPEVINE_KEY";
+    public static final String HELP =
+            "A file with the cluster's key, or one key per line (default: the variable " + VARIABLE + ").";
+    private static final Pattern HEX = Pattern.compile("[0-9a-fA-F]{64}");
+
+    @Option(names = "--key-file", paramLabel = "FILE", description = HELP)
+    private List<Path> files = new ArrayList<>();
+
+    /** For {@code @Mixin}. */
+    public KeyOptions() {}
+
+    /** Reads the keys from one file. */
+    public KeyOptions(Path file) {
+        files.add(file);
+    }
+
+    /** Returns the keys in the files, else the key in the environment, else none. An invalid key is a usage error. */
+    public List<byte[]> load(Output output) throws IOException {
+        try {
+            String text = System.getenv().getOrDefault(VARIABLE, "").strip();
+            if (files.isEmpty()) return text.isEmpty() ? List.of() : List.of(parse(text, VARIABLE));
+            List<byte[]> keys = readFiles();
+            if (keys.isEmpty()) throw output.usageError("--key-file " + files.getFirst() + " is empty");
+            return keys;
+        } catch (RecordingException e) {
+            throw output.usageError(e.getMessage());
+        }
+    }
+
+    private List<byte[]> readFiles() throws IOException {
+        List<byte[]> keys = new ArrayList<>();
+        for (Path file : files) {
+            if (!Files.isReadable(file) || Files.isDirectory(file))
+                throw new RecordingException("cannot read the key file " + file);
+            byte[] content = Files.readAllBytes(file);
+            if (content.length == KeyRing.KEY_BYTES) {
+                keys.add(content);
+                continue;
+            }
+            List<String> lines = new String(content, java.nio.charset.StandardCharsets.ISO_8859_1)
+                    .lines()
+                    .toList();
+            for (int i = 0; i < lines.size(); i++) {
+                String line = lines.get(i).strip();
+                if (line.isEmpty() || line.startsWith("#")) continue;
+                keys.add(parse(line, file + ", line " + (i + 1)));
+            }
+        }
+        return keys;
+    }
+
+    /**
+     * Parses a key in hexadecimal or Base64.
+     *
+     * @param source the source of the text, for the error message
+     * @throws RecordingException if it is not a valid key
+     */
+    private static byte[] parse(String text, String source) {
+        if (HEX.matcher(text).matches()) return HexFormat.of().parseHex(text);
+        try {
+            byte[] key = Base64.getDecoder().decode(text);
+            if (key.length == KeyRing.KEY_BYTES) return key;
+        } catch (IllegalArgumentException notBase64) {
+            // reported below
+        }
+        throw new RecordingException(source + ": a key is 32 bytes, 64 hexadecimal digits or 44 characters of Base64");
+    }
+}

@@ -1,0 +1,254 @@
+package dev.grapevine.serf;
+
+import dev.grapevine.serf.memberlist.NodeAddress;
+import dev.grapevine.serf.memberlist.PushPull;
+import dev.grapevine.serf.msgpack.Bytes;
+import dev.grapevine.serf.msgpack.MalformedMessageException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends and receives queries, and sends and relays their responses. Source: hashicorp/serf, serf/query.go and
+ * serf/serf.go, Query, handleQuery.
+ */
+final class QueryHandler {
+    /** Limit on received queries that are waiting for a response. */
+    private static final int MAX_INBOUND = 4096;
+
+    private static final long MAX_TIMEOUT_NANOS = 24L * 3600 * 1_000_000_000L;
+
+    /** Receives the acks and responses to a query sent by this node. */
+    interface Listener {
+        default void onAck(QueryKey key, String from) {}
+
+        void onResponse(QueryKey key, String from, @Nullable Bytes payload);
+
+        void onDone(QueryKey key);
+    }
+
+    private record OutboundQuery(Bytes message, Listener listener, Set<String> acks, Set<String> responses) {}
+
+    private final SerfContext context;
+    private final Map<QueryKey, OutboundQuery> outbound = new LinkedHashMap<>();
+    private final Map<QueryKey, SerfMessage.Query> inbound = new LinkedHashMap<>();
+    private final Set<QueryKey> responded = new LinkedHashSet<>();
+    private final EventWindow<Long> window = new EventWindow<>();
+    private final Map<String, Re2> expressions = new LinkedHashMap<>();
+    private final long minTime;
+
+    QueryHandler(SerfContext context) {
+        this.context = context;
+        long snapshotTime = context.settings.snapshot.queryClock();
+        this.minTime = snapshotTime == 0 ? 0 : snapshotTime + 1;
+    }
+
+    /** Returns the default query timeout for the current cluster size. */
+    long defaultTimeoutNanos() {
+        int live = 0;
+        for (Node node : context.nodes.all())
+            if (node.state == PushPull.State.ALIVE || node.state == PushPull.State.SUSPECT) live++;
+        return context.settings.timings.gossipNanos() * 16 * (long) Math.ceil(Math.log10(live + 1.0));
+    }
+
+    /** Sends a query and returns null, or returns an error. {@code onStarted} receives the key before any response. */
+    @Nullable
+    String send(SerfCommand.Query query, Listener listener, Consumer<QueryKey> onStarted) {
+        if (context.settings.protocol < 4) return "Feature not supported";
+        List<Bytes> filters = new ArrayList<>();
+        if (!query.filterNodes().isEmpty()) filters.add(new QueryFilter.Nodes(query.filterNodes()).encode());
+        query.filterTags().forEach((tag, expr) -> filters.add(new QueryFilter.Tag(tag, expr).encode()));
+        long timeout = query.timeoutNanos() > 0 ? query.timeoutNanos() : defaultTimeoutNanos();
+        NodeAddress local = context.settings.address;
+        SerfMessage.Query message = new SerfMessage.Query(
+                context.queryClock.time(),
+                query.id() > 0 ? query.id() : context.random.nextInt(Integer.MAX_VALUE),
+                local.ip(),
+                local.port(),
+                context.settings.name,
+                filters.isEmpty() ? null : filters,
+                query.requestAck() ? SerfMessage.QUERY_FLAG_ACK : 0,
+                query.relayFactor(),
+                timeout,
+                query.name(),
+                query.payload());
+        Bytes encoded = message.encode();
+        int limit = context.settings.querySizeLimit;
+        if (encoded.size() > limit) return "query exceeds limit of " + limit + " bytes";
+        QueryKey key = new QueryKey(message.lTime(), message.id());
+        outbound.put(key, new OutboundQuery(encoded, listener, new LinkedHashSet<>(), new LinkedHashSet<>()));
+        context.timers.set(new Timer.QueryEnd(key), context.now() + timeout);
+        onStarted.accept(key);
+        receive(message, false);
+        context.queryQueue.add(encoded, null, null);
+        return null;
+    }
+
+    void onTimeout(QueryKey key) {
+        OutboundQuery query = outbound.remove(key);
+        if (query != null) query.listener.onDone(key);
+    }
+
+    /** Resends the query directly to each member that has not responded, since gossip occasionally misses one. */
+    void resend(QueryKey key) {
+        OutboundQuery query = outbound.get(key);
+        if (query == null) return;
+        for (MemberTable.Entry entry : context.members.all())
+            if (entry.status == MemberStatus.ALIVE
+                    && !context.isSelf(entry.name)
+                    && !query.responses.contains(entry.name))
+                context.outbox.sendUser(entry.address.address(), query.message);
+    }
+
+    /** Stops collecting responses. */
+    void cancel(QueryKey key) {
+        outbound.remove(key);
+        context.timers.cancel(new Timer.QueryResend(key));
+        context.timers.cancel(new Timer.QueryEnd(key));
+    }
+
+    /** Handles a query and returns whether to rebroadcast it. */
+    boolean receive(SerfMessage.Query query, boolean mayRebroadcast) {
+        if (!LamportClock.isValid(query.lTime())) return false;
+        context.queryClock.witness(query.lTime());
+        if (query.lTime() < minTime) return false;
+        if (!window.add(query.lTime(), context.queryClock.time(), query.id())) return false;
+        boolean rebroadcast = mayRebroadcast && (query.flags() & SerfMessage.QUERY_FLAG_NO_BROADCAST) == 0;
+        if (!matchesFilters(query.filters())) return rebroadcast;
+        context.snapshotter.onQuery(query.lTime());
+        if ((query.flags() & SerfMessage.QUERY_FLAG_ACK) != 0)
+            reply(
+                    query,
+                    new SerfMessage.QueryResponse(
+                            query.lTime(), query.id(), context.settings.name, SerfMessage.RESPONSE_FLAG_ACK, null));
+        long timeout = Math.max(0, Math.min(query.timeoutNanos(), MAX_TIMEOUT_NANOS));
+        QueryKey key = new QueryKey(query.lTime(), query.id());
+        inbound.put(key, query);
+        if (inbound.size() > MAX_INBOUND) {
+            QueryKey oldest = inbound.keySet().iterator().next();
+            inbound.remove(oldest);
+            context.timers.cancel(new Timer.ResponseDeadline(oldest));
+        }
+        context.timers.set(new Timer.ResponseDeadline(key), context.now() + timeout);
+        if (query.name().startsWith("_serf_")) handleInternal(key, query);
+        else
+            context.publish(new SerfEvent.QueryReceived(
+                    key, query.name(), query.payload(), query.sourceNode(), context.now() + timeout));
+        return rebroadcast;
+    }
+
+    private void handleInternal(QueryKey key, SerfMessage.Query query) {
+        switch (query.name()) {
+            case "_serf_ping" -> {} // only needs the ack
+            case NameConflictResolver.QUERY -> {
+                Bytes vote = context.conflicts.vote(query);
+                if (vote != null) respond(key, vote);
+            }
+            case KeyManager.INSTALL, KeyManager.USE, KeyManager.REMOVE, KeyManager.LIST ->
+                context.keyManager.handle(query.name(), query);
+            default -> context.warn("Unhandled internal query '" + query.name() + "'");
+        }
+    }
+
+    void onResponseDeadline(QueryKey key) {
+        inbound.remove(key);
+    }
+
+    private boolean matchesFilters(@Nullable List<Bytes> filters) {
+        if (filters == null) return true;
+        for (Bytes filter : filters) {
+            try {
+                boolean matches = switch (QueryFilter.decode(filter)) {
+                    case QueryFilter.Nodes(List<String> names) -> names.contains(context.settings.name);
+                    case QueryFilter.Tag(String tag, String expr) ->
+                        expression(expr).find(localTags().getOrDefault(tag, ""));
+                };
+                if (!matches) return false;
+            } catch (MalformedMessageException | IllegalArgumentException e) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private Map<String, String> localTags() {
+        MemberTable.Entry self = context.members.get(context.settings.name);
+        return self == null ? context.settings.tags : self.tags;
+    }
+
+    private Re2 expression(String expr) {
+        Re2 cached = expressions.get(expr);
+        if (cached != null) return cached;
+        if (expressions.size() >= 64) expressions.clear();
+        Re2 compiled = new Re2(expr);
+        expressions.put(expr, compiled);
+        return compiled;
+    }
+
+    /** Responds to a query, at most once. Returns null on success, otherwise the error. */
+    @Nullable
+    String respond(QueryKey key, @Nullable Bytes payload) {
+        SerfMessage.Query query = inbound.get(key);
+        if (query == null) return responded.contains(key) ? "response already sent" : "response is past the deadline";
+        SerfMessage.QueryResponse response =
+                new SerfMessage.QueryResponse(query.lTime(), query.id(), context.settings.name, 0, payload);
+        int size = response.encode().size();
+        int limit = context.settings.queryResponseSizeLimit;
+        if (size > limit) return "response exceeds limit of " + limit + " bytes";
+        inbound.remove(key);
+        context.timers.cancel(new Timer.ResponseDeadline(key));
+        responded.add(key);
+        if (responded.size() > MAX_INBOUND)
+            responded.remove(responded.iterator().next());
+        reply(query, response);
+        return null;
+    }
+
+    private void reply(SerfMessage.Query query, SerfMessage.QueryResponse response) {
+        NodeAddress to = NodeAddress.of(query.addr(), query.port());
+        if (to == null) return;
+        Bytes encoded = response.encode();
+        context.outbox.sendUser(to.address(), encoded);
+        if (query.relayFactor() == 0 || context.members.size() < query.relayFactor() + 1) return;
+        Bytes relayed = new SerfMessage.Relay(
+                        new SerfMessage.RelayHeader(
+                                new SerfMessage.UdpAddress(query.addr(), query.port(), ""), query.sourceNode()),
+                        encoded)
+                .encode();
+        if (relayed.size() > context.settings.queryResponseSizeLimit) return;
+        List<Node> relays = context.nodes.sample(query.relayFactor(), node -> {
+            MemberTable.Entry entry = context.members.get(node.name);
+            return entry != null
+                    && entry.status == MemberStatus.ALIVE
+                    && !context.isSelf(node.name)
+                    && node.versions.protocolMax() >= 5;
+        });
+        for (Node relay : relays) context.outbox.sendUser(relay.address.address(), relayed);
+    }
+
+    void onResponse(SerfMessage.QueryResponse response) {
+        QueryKey key = new QueryKey(response.lTime(), response.id());
+        OutboundQuery query = outbound.get(key);
+        if (query == null) return;
+        boolean ack = (response.flags() & SerfMessage.RESPONSE_FLAG_ACK) != 0;
+        Set<String> from = ack ? query.acks : query.responses;
+        // Drop duplicates, and bound the set in case of forged responses.
+        if (from.size() >= 2 * context.members.size() + 64 || !from.add(response.from())) return;
+        if (ack) query.listener.onAck(key, response.from());
+        else query.listener.onResponse(key, response.from(), response.payload());
+    }
+
+    /** Forwards a relayed query response. Relay messages with any other content are dropped. */
+    void onRelay(SerfMessage.Relay relay) {
+        SerfMessage.UdpAddress target = relay.header().destAddr();
+        if (target.port() < 1 || target.port() > 0xFFFF) return;
+        NodeAddress to = NodeAddress.of(target.ip(), (int) target.port());
+        if (to == null || !SerfMessage.hasType(SerfMessage.QueryResponse.class, relay.message())) return;
+        context.outbox.sendUser(to.address(), relay.message());
+    }
+}
