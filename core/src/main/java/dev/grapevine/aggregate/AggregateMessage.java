@@ -18,7 +18,7 @@ public record AggregateMessage(
     /** The last epoch; the next one is 0. */
     static final long MAX_EPOCH = 0xFFFF_FFFFL;
 
-    /** Most bytes of a name in UTF-8. */
+    /** Maximum size in bytes of a name in UTF-8. */
     static final int MAX_NAME_BYTES = 64;
 
     /** Largest value and largest sum. Averages of such numbers can still be encoded. */

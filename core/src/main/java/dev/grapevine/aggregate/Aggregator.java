@@ -38,7 +38,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
      */
     static final int CYCLES_PER_EPOCH = 30;
 
-    /** Most aggregates that a node takes part in. */
+    /** Maximum number of aggregates that a node takes part in. */
     static final int MAX_NAMES = 64;
 
     // Offers are sent up to 12 times, 150 ms apart: at 20 % loss one in 30,000 fails.
@@ -136,7 +136,7 @@ public final class Aggregator implements Protocol<AggregateMessage, AggregateCom
     private final RandomGenerator random;
     final Map<String, Aggregate> aggregates = new LinkedHashMap<>();
     private final Timers<Timer> timers = new Timers<>();
-    private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the present input
+    private List<Effect<AggregateMessage>> effects = new ArrayList<>(); // of the current input
     private long nowNanos;
 
     /** Creates the protocol; {@code random} must be exclusive to this node. */

@@ -31,7 +31,7 @@ public record Histogram(int[] keys, double[] weights) {
         return new Histogram(new int[] {key(value)}, new double[] {1});
     }
 
-    /** The key of a value's bucket. */
+    /** Returns the key of a value's bucket. */
     static int key(double value) {
         double magnitude = Math.abs(value);
         if (magnitude < MIN_MAGNITUDE) return 0;
@@ -39,7 +39,7 @@ public record Histogram(int[] keys, double[] weights) {
         return value > 0 ? index : -index;
     }
 
-    /** The value in the middle of a bucket. */
+    /** Returns the value in the middle of a bucket. */
     static double value(int key) {
         if (key == 0) return 0;
         double magnitude = 2 * StrictMath.pow(GAMMA, Math.abs(key) - OFFSET) / (GAMMA + 1);
@@ -70,19 +70,19 @@ public record Histogram(int[] keys, double[] weights) {
     /** Visits each bucket as a delta-encoded key and a float weight. */
     Histogram visitFields(Fields f) {
         int size = f.count(keys.length, MAX_BUCKETS, 5);
-        Histogram passed = f.isReading() ? new Histogram(new int[size], new double[size]) : this;
-        for (int i = 0, before = 0; i < size; before = passed.keys[i++]) {
-            long key = before + f.signed(passed.keys[i] - before);
-            float weight = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) passed.weights[i])));
+        Histogram visited = f.isReading() ? new Histogram(new int[size], new double[size]) : this;
+        for (int i = 0, before = 0; i < size; before = visited.keys[i++]) {
+            long key = before + f.signed(visited.keys[i] - before);
+            float weight = Float.intBitsToFloat(f.i32(Float.floatToIntBits((float) visited.weights[i])));
             if (!f.isReading()) continue;
             f.check((i == 0 || key > before) && key == (int) key && Math.abs(weight) <= AggregateMessage.MAX_SHARE);
-            passed.keys[i] = (int) key;
-            passed.weights[i] = weight;
+            visited.keys[i] = (int) key;
+            visited.weights[i] = weight;
         }
-        return passed;
+        return visited;
     }
 
-    /** The buckets that are not empty, with values limited to {@code min} and {@code max}. */
+    /** Returns the buckets that are not empty, with values limited to {@code min} and {@code max}. */
     AggregateResult.Distribution toDistribution(double min, double max) {
         List<AggregateResult.Distribution.Bucket> buckets = new ArrayList<>();
         for (int i = 0; i < keys.length; i++)

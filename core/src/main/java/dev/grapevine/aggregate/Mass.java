@@ -33,7 +33,7 @@ public record Mass(double sum, double count, double nodes, double weight, Histog
                 histogram.plus(other.histogram, scale));
     }
 
-    /** The flow from the holder of {@code other} to the holder of this that makes both equal: half the difference. */
+    /** Returns the flow from the holder of {@code other} to the holder of this that makes both equal: half the difference. */
     Mass flowFrom(Mass other) {
         Mass difference = other.plus(this, -1);
         return new Mass(

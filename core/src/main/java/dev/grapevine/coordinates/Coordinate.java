@@ -19,7 +19,7 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
         vec = vec.clone();
     }
 
-    /** The first coordinate of every node. */
+    /** Returns the first coordinate of every node. */
     public static Coordinate origin() {
         return new Coordinate(new double[DIMENSIONS], Vivaldi.ERROR_MAX, 0, Vivaldi.HEIGHT_MIN);
     }
@@ -29,7 +29,7 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
         return vec.clone();
     }
 
-    /** Whether it has {@link #DIMENSIONS} axes and only finite numbers. */
+    /** Returns whether it has {@link #DIMENSIONS} axes and only finite numbers. */
     public boolean isValid() {
         if (vec.length != DIMENSIONS) return false;
         double sum = error + adjustment + height;
@@ -37,7 +37,7 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
         return Double.isFinite(sum);
     }
 
-    /** The estimated round trip, nanoseconds, {@code >= 0}. */
+    /** Returns the estimated round trip, nanoseconds, {@code >= 0}. */
     public long distanceNanos(Coordinate other) {
         double raw = rawDistance(other);
         double adjusted = raw + adjustment + other.adjustment;
@@ -48,7 +48,7 @@ public record Coordinate(double[] vec, double error, double adjustment, double h
         return magnitude(minus(other)) + height + other.height;
     }
 
-    /** The vector from the other coordinate to this one. */
+    /** Returns the vector from the other coordinate to this one. */
     double[] minus(Coordinate other) {
         double[] difference = new double[vec.length];
         for (int i = 0; i < vec.length; i++) difference[i] = vec[i] - other.vec[i];

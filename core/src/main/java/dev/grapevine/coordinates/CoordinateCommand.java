@@ -5,7 +5,7 @@ import dev.grapevine.core.Command;
 /** The application's commands about network coordinates. */
 public sealed interface CoordinateCommand extends Command {
     /**
-     * Estimates the round trip between two members. Answered with a {@link Long} of nanoseconds; refused if a member is
+     * Estimates the round trip between two members. Completes with a {@link Long} of nanoseconds; rejected if a member is
      * unknown or does not send its coordinate.
      */
     record RoundTrip(String from, String to) implements CoordinateCommand {}

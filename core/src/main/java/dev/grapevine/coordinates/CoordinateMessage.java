@@ -19,20 +19,20 @@ public record CoordinateMessage(@Nullable Coordinate coordinate) implements Enco
     @Override
     public CoordinateMessage visitFields(Fields f) {
         if (!f.hasMore(coordinate != null)) return this;
-        Coordinate passed = coordinate == null ? Coordinate.origin() : coordinate;
-        double[] vec = passed.vec();
+        Coordinate visited = coordinate == null ? Coordinate.origin() : coordinate;
+        double[] vec = visited.vec();
         for (int i = 0; i < vec.length; i++) vec[i] = visitHalfFloat(vec[i], -MAX_SECONDS, MAX_SECONDS, f);
         return new CoordinateMessage(new Coordinate(
                 vec,
-                visitHalfFloat(passed.error(), 0, 1.6, f),
-                visitHalfFloat(passed.adjustment(), -MAX_SECONDS, MAX_SECONDS, f),
-                visitHalfFloat(passed.height(), Float.MIN_VALUE, MAX_SECONDS, f)));
+                visitHalfFloat(visited.error(), 0, 1.6, f),
+                visitHalfFloat(visited.adjustment(), -MAX_SECONDS, MAX_SECONDS, f),
+                visitHalfFloat(visited.height(), Float.MIN_VALUE, MAX_SECONDS, f)));
     }
 
     private static double visitHalfFloat(double value, double min, double max, Fields f) {
-        double passed = Float.float16ToFloat(f.i16(Float.floatToFloat16((float) value)));
-        f.check(passed >= min && passed <= max); // false for NaN
-        return passed;
+        double visited = Float.float16ToFloat(f.i16(Float.floatToFloat16((float) value)));
+        f.check(visited >= min && visited <= max); // false for NaN
+        return visited;
     }
 
     /**

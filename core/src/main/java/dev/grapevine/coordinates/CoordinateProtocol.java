@@ -53,7 +53,7 @@ public final class CoordinateProtocol implements Protocol<CoordinateMessage, Coo
     }
 
     /**
-     * The estimated time from this node to {@code relay}, on to {@code target} and back, nanoseconds; -1 if a
+     * Returns the estimated time from this node to {@code relay}, on to {@code target} and back, nanoseconds; -1 if a
      * coordinate is unknown.
      */
     public long detourNanos(Member relay, Member target) {

@@ -32,12 +32,12 @@ public final class Vivaldi {
         this.random = random;
     }
 
-    /** This node's coordinate. */
+    /** Returns this node's coordinate. */
     public Coordinate coordinate() {
         return coordinate;
     }
 
-    /** How often the arithmetic overflowed, so that the coordinate returned to the origin. */
+    /** Returns how often the arithmetic overflowed, so that the coordinate returned to the origin. */
     public long resets() {
         return resets;
     }

@@ -28,7 +28,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
                 && v6 == address.v6;
     }
 
-    /** An IPv4 address from its four bytes in network order, for example {@code 0x7F000001} for 127.0.0.1. */
+    /** Returns an IPv4 address from its four bytes in network order, for example {@code 0x7F000001} for 127.0.0.1. */
     public static Address ipv4(int bytes, int port) {
         return new Address(0, bytes & 0xFFFF_FFFFL, port, false);
     }
@@ -39,7 +39,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
     }
 
     /**
-     * An address from four or sixteen bytes in network order. IPv4-mapped IPv6 (::ffff:a.b.c.d) becomes IPv4.
+     * Returns an address from four or sixteen bytes in network order. IPv4-mapped IPv6 (::ffff:a.b.c.d) becomes IPv4.
      *
      * @throws IllegalArgumentException if {@code ip} has another length
      */
@@ -84,7 +84,7 @@ public record Address(long high, long low, int port, boolean v6) implements Comp
         return high == 0 && low == 0;
     }
 
-    /** The IP address alone: {@code 127.0.0.1} or {@code ::1} (RFC 5952). */
+    /** Returns the IP address alone: {@code 127.0.0.1} or {@code ::1} (RFC 5952). */
     public String host() {
         return AddressFormat.host(this);
     }

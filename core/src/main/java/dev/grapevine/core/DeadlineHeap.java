@@ -21,7 +21,7 @@ public final class DeadlineHeap<T> {
             this.owner = owner;
         }
 
-        /** The deadline. */
+        /** Returns the deadline. */
         public long atNanos() {
             return atNanos;
         }
@@ -38,17 +38,17 @@ public final class DeadlineHeap<T> {
     private long order;
     private long nextDeadlineNanos = Long.MAX_VALUE;
 
-    /** The earliest deadline; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the earliest deadline; {@link Long#MAX_VALUE} if there is none. */
     public long nextDeadlineNanos() {
         return nextDeadlineNanos;
     }
 
-    /** The owner of the earliest entry if its deadline is not after {@code nowNanos}. The entry stays in the heap. */
+    /** Returns the owner of the earliest entry if its deadline is not after {@code nowNanos}. The entry stays in the heap. */
     public @Nullable T peekDue(long nowNanos) {
         return size == 0 || nextDeadlineNanos > nowNanos ? null : at(0).owner;
     }
 
-    /** Number of entries that are set. */
+    /** Returns the number of entries that are set. */
     public int size() {
         return size;
     }

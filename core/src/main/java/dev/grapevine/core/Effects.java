@@ -29,7 +29,7 @@ public final class Effects {
     }
 
     /**
-     * An empty big-endian heap buffer with room for at least {@code sizeBytes}. The caller owns it until {@link
+     * Returns an empty big-endian heap buffer with room for at least {@code sizeBytes}. The caller owns it until {@link
      * #clear()}.
      *
      * @param sizeBytes {@code >= 0}; a buffer above {@link #BUFFER_BYTES} is not pooled
@@ -44,7 +44,7 @@ public final class Effects {
         return small.get(smallUsed++).clear();
     }
 
-    /** The effects in order; an unmodifiable view. */
+    /** Returns the effects in order; an unmodifiable view. */
     public List<Effect> list() {
         return view;
     }

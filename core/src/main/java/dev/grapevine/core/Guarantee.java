@@ -22,7 +22,7 @@ public enum Guarantee {
         return this != BEST_EFFORT;
     }
 
-    /** The name in lower case: {@code best-effort}. */
+    /** Returns the name in lower case: {@code best-effort}. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

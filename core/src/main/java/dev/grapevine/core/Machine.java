@@ -18,6 +18,6 @@ public interface Machine {
      */
     void handle(Input input, long nowNanos, Effects effects);
 
-    /** When the driver must send the next {@link Input.Tick}; {@link Long#MAX_VALUE} if nothing is pending. */
+    /** Returns when the driver must send the next {@link Input.Tick}; {@link Long#MAX_VALUE} if nothing is pending. */
     long nextDeadlineNanos();
 }

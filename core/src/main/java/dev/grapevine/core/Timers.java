@@ -33,12 +33,12 @@ public final class Timers<T> {
         return true;
     }
 
-    /** Whether {@code timer} is set. */
+    /** Returns whether {@code timer} is set. */
     public boolean isSet(T timer) {
         return alarms.containsKey(timer);
     }
 
-    /** The deadline of {@code timer}; {@link Long#MAX_VALUE} if it is not set. */
+    /** Returns the deadline of {@code timer}; {@link Long#MAX_VALUE} if it is not set. */
     public long deadlineNanos(T timer) {
         Alarm<T> alarm = alarms.get(timer);
         return alarm == null ? Long.MAX_VALUE : alarm.atNanos();
@@ -51,12 +51,12 @@ public final class Timers<T> {
         return due;
     }
 
-    /** The earliest deadline; {@link Long#MAX_VALUE} if no timer is set. */
+    /** Returns the earliest deadline; {@link Long#MAX_VALUE} if no timer is set. */
     public long nextDeadlineNanos() {
         return heap.nextDeadlineNanos();
     }
 
-    /** Number of timers that are set. */
+    /** Returns the number of timers that are set. */
     public int size() {
         return alarms.size();
     }

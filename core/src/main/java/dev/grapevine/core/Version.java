@@ -10,7 +10,7 @@ public final class Version {
     private Version() {}
 
     /**
-     * The version of this build.
+     * Returns the version of this build.
      *
      * @return for example {@code 0.1.0-SNAPSHOT}
      */

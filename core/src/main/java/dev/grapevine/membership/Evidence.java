@@ -37,7 +37,7 @@ public record Evidence(
         observations = List.copyOf(observations);
     }
 
-    /** When this node adopted the status, by its wall clock. */
+    /** Returns when this node adopted the status, by its wall clock. */
     public Instant at() {
         return Instant.ofEpochMilli(atMillis);
     }

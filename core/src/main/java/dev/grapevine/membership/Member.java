@@ -26,7 +26,7 @@ public record Member(
         Tags tags,
         int minProtocol,
         int maxProtocol) {
-    /** Most bytes of a name in UTF-8. */
+    /** Maximum size in bytes of a name in UTF-8. */
     public static final int MAX_NAME_BYTES = 128;
 
     /** Generations fit 48 bits: milliseconds until the year 10889. */

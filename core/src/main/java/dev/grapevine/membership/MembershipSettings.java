@@ -89,7 +89,7 @@ public record MembershipSettings(
             throw new IllegalArgumentException("phiThreshold must be in 0.." + MAX_PHI + ": " + phiThreshold);
     }
 
-    /** The settings for a kind of network. */
+    /** Returns the settings for a kind of network. */
     public static MembershipSettings of(Profile profile) {
         long probeIntervalNanos = profile.pick(300, 1_000, 3_000) * MS;
         return new MembershipSettings(

@@ -45,7 +45,7 @@ public final class Tags {
         return result;
     }
 
-    /** The tags in ascending order of their keys; unmodifiable. */
+    /** Returns the tags in ascending order of their keys; unmodifiable. */
     public SortedMap<String, String> asMap() {
         return Collections.unmodifiableSortedMap(byKey);
     }

@@ -18,7 +18,7 @@ public final class MemberSnapshot {
         this.livePeers = List.copyOf(livePeers);
     }
 
-    /** All members that have not left, including failed ones and this node. */
+    /** Returns all members that have not left, including failed ones and this node. */
     public List<Member> members() {
         return members;
     }

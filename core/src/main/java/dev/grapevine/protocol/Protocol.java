@@ -98,7 +98,7 @@ public interface Protocol<M extends Encodable, C> {
     /** Handles one input and appends what the node must do to {@code effects}. */
     void handle(Input<M, C> input, ProtocolContext context, List<Effect<M>> effects);
 
-    /** When the next {@link Input.Tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
+    /** Returns when the next {@link Input.Tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     long nextDeadlineNanos();
 
     /**

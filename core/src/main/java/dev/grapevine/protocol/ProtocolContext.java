@@ -19,11 +19,11 @@ public interface ProtocolContext {
     /** Returns this node's own member record. */
     Member self();
 
-    /** The member with this name; null if there is none. It may have failed or left. */
+    /** Returns the member with this name; null if there is none. It may have failed or left. */
     @Nullable
     Member member(String name);
 
-    /** Number of live members, this node included. */
+    /** Returns the number of live members, this node included. */
     int liveMembers();
 
     /**

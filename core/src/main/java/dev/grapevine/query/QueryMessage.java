@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * a response.
  */
 public sealed interface QueryMessage extends Encodable {
-    /** Most bytes of a query's name. */
+    /** Maximum size in bytes of a query's name. */
     int MAX_NAME_BYTES = 64;
 
     /** Maximum payload size of a request or response. */
@@ -66,7 +66,7 @@ public sealed interface QueryMessage extends Encodable {
     record Response(long id, String sender, String member, boolean hasPayload, byte[] payload)
             implements QueryMessage {}
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         private static final Request EMPTY = new Request(0, "", "", "", 0, Map.of(), new byte[0]);
         private static final List<QueryMessage> ALL =
@@ -92,7 +92,7 @@ public sealed interface QueryMessage extends Encodable {
     /**
      * Reads one message.
      *
-     * @throws MalformedPacketException if these bytes are no message
+     * @throws MalformedPacketException if the bytes are not a valid message
      */
     static QueryMessage decode(ByteBuffer from) {
         return Examples.ALL.getFirst().visitFields(Fields.reader(from));

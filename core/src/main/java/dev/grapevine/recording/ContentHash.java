@@ -11,7 +11,7 @@ public final class ContentHash {
 
     private ContentHash() {}
 
-    /** The hash of the bytes between position and limit. Does not move them. */
+    /** Returns the hash of the bytes between position and limit. Does not move them. */
     public static long of(ByteBuffer bytes) {
         return of(START, bytes);
     }

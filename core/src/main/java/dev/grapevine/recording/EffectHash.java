@@ -13,7 +13,7 @@ public final class EffectHash {
     private final ValueWriter values = new ValueWriter();
     private final Fields written = Fields.growingWriter();
 
-    /** The hash of an effect. Does not move its buffers. */
+    /** Returns the hash of an effect. Does not move its buffers. */
     public long of(Effect effect) {
         return switch (effect) {
             case Effect.SendDatagram(Address to, ByteBuffer packet) -> ContentHash.of(address(to), packet);

@@ -78,7 +78,7 @@ public final class EntryDecoder {
     }
 
     /**
-     * The membership events that the machine published for the last input from {@link #next}, in order.
+     * Returns the membership events that the machine published for the last input from {@link #next}, in order.
      *
      * @throws RecordingException if another version of the program recorded them
      */
@@ -89,12 +89,12 @@ public final class EntryDecoder {
         return events;
     }
 
-    /** Offset of the next record from the start of the segment, bytes. */
+    /** Returns the offset of the next record from the start of the segment, bytes. */
     public int offset() {
         return offset;
     }
 
-    /** Bytes of an incomplete record at the end; {@code 0} until the end is reached. */
+    /** Returns the bytes of an incomplete record at the end; {@code 0} until the end is reached. */
     public int tornBytes() {
         return tornBytes;
     }

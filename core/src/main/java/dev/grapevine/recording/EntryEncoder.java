@@ -24,7 +24,7 @@ public final class EntryEncoder {
     /** The first eight bytes of every segment: a name and the version of the format. */
     public static final long MAGIC = 0x4752_4156_5245_4302L; // "GRAVREC", 2
 
-    /** Most bytes of one record's body: 16 MiB less one. */
+    /** Maximum size in bytes of one record's body: 16 MiB less one. */
     public static final int MAX_BYTES = (1 << 24) - 1;
 
     static final int FRAME_BYTES = 8;
@@ -62,7 +62,7 @@ public final class EntryEncoder {
         return out.toByteArray();
     }
 
-    /** The record that follows {@link #MAGIC} in every segment. Like all results it is valid until the next call. */
+    /** Returns the record that follows {@link #MAGIC} in every segment. Like all results it is valid until the next call. */
     public ByteBuffer header(Entry.Header header) {
         begin(HEADER);
         header.visitFields(out);
@@ -152,14 +152,14 @@ public final class EntryEncoder {
         }
     }
 
-    /** A record for missing inputs. */
+    /** Returns a record for missing inputs. */
     public ByteBuffer gap(long count) {
         begin(GAP);
         out.varint(count);
         return framed();
     }
 
-    /** A record for the normal end of a recording. */
+    /** Returns a record for the normal end of a recording. */
     public ByteBuffer end(long inputs) {
         begin(END);
         out.varint(inputs);
@@ -187,7 +187,7 @@ public final class EntryEncoder {
         return record;
     }
 
-    /** A check byte for a length, so that a damaged length is not mistaken for the end of the file. */
+    /** Returns a check byte for a length, so that a corrupt length is not mistaken for the end of the file. */
     static int check(int length) {
         return (length ^ length >>> 8 ^ length >>> 16 ^ 0xA5) & 0xFF;
     }

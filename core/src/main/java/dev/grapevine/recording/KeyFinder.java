@@ -12,7 +12,7 @@ public interface KeyFinder {
     /** Provides no keys. */
     KeyFinder NONE = fingerprint -> null;
 
-    /** The 32 bytes of the key with this {@linkplain KeyRing#fingerprint fingerprint}; null if it is unknown. */
+    /** Returns the 32 bytes of the key with this {@linkplain KeyRing#fingerprint fingerprint}; null if it is unknown. */
     byte @Nullable [] find(long fingerprint);
 
     /**

@@ -23,10 +23,10 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
     /** Maximum payload size of a request or response. */
     public static final int MAX_PAYLOAD_BYTES = 16 << 20;
 
-    /** Most bytes of a handler's name in UTF-8. */
+    /** Maximum size in bytes of a handler's name in UTF-8. */
     public static final int MAX_HANDLER_BYTES = 128;
 
-    /** Most bytes of a key in UTF-8. */
+    /** Maximum size in bytes of a key in UTF-8. */
     public static final int MAX_KEY_BYTES = 1024;
 
     private static final int MAX_TIMEOUT_MILLIS = 3_600_000;
@@ -88,7 +88,7 @@ public record RpcMessage(String from, Session session, Session to, boolean byStr
     /**
      * Reads one message.
      *
-     * @throws MalformedPacketException if these bytes are no message
+     * @throws MalformedPacketException if the bytes are not a valid message
      */
     public static RpcMessage decode(ByteBuffer from) {
         return new RpcMessage("", SESSION, SESSION, false, 0, 0, BODIES.getFirst()).visitFields(Fields.reader(from));

@@ -49,7 +49,7 @@ final class RangeSet {
         if (range.getValue() > number) lastByFirst.put(number + 1, range.getValue());
     }
 
-    /** The part of this set that is {@code from} or above. */
+    /** Returns the part of this set that is {@code from} or above. */
     List<Range> from(long from) {
         List<Range> ranges = new ArrayList<>();
         Map.Entry<Long, Long> below = lastByFirst.lowerEntry(from);
@@ -58,7 +58,7 @@ final class RangeSet {
         return ranges;
     }
 
-    /** The parts of {@code ranges} that are not in this set. */
+    /** Returns the parts of {@code ranges} that are not in this set. */
     List<Range> missing(List<Range> ranges) {
         List<Range> missing = new ArrayList<>();
         for (Range range : ranges) {

@@ -11,10 +11,10 @@ public sealed interface RumorMessage extends Encodable {
     /** Sequence numbers are {@code 1..2^62}. */
     long MAX_SEQUENCE = 1L << 62;
 
-    /** Most hops that are counted. */
+    /** Maximum number of hops that are counted. */
     int MAX_HOPS = 65_535;
 
-    /** Most ranges of one source in a message. */
+    /** Maximum number of ranges of one source in a message. */
     int MAX_RANGES = 1_000;
 
     /** Consecutive rumors of one source. */
@@ -44,7 +44,7 @@ public sealed interface RumorMessage extends Encodable {
      */
     record Digest(boolean pull, boolean push, boolean complete, long low, long high, List<SourceRanges> sources)
             implements RumorMessage {
-        /** Most bytes of a digest without its lines. */
+        /** Maximum size in bytes of a digest without its lines. */
         static final int OVERHEAD_BYTES = 2 + 16 + 3;
 
         private boolean coversAllSources() {
@@ -83,7 +83,7 @@ public sealed interface RumorMessage extends Encodable {
     /** Carries rumors. */
     record Payloads(List<Payload> payloads) implements RumorMessage {}
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<RumorMessage> ALL = List.of(
                 new Digest(false, false, false, Long.MIN_VALUE, Long.MAX_VALUE, List.of()),
@@ -100,10 +100,10 @@ public sealed interface RumorMessage extends Encodable {
                 boolean all = (flags & 8) != 0;
                 long low = all ? Long.MIN_VALUE : f.i64(digest.low());
                 long high = all ? Long.MAX_VALUE : f.i64(digest.high());
-                Digest passed = new Digest(
+                Digest visited = new Digest(
                         (flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, low, high, sources(digest.sources(), f));
-                f.check(low <= high && all == passed.coversAllSources());
-                yield passed;
+                f.check(low <= high && all == visited.coversAllSources());
+                yield visited;
             }
             case Request(List<SourceRanges> sources) -> new Request(sources(sources, f));
             case Payloads(List<Payload> payloads) -> {
@@ -120,7 +120,7 @@ public sealed interface RumorMessage extends Encodable {
     /**
      * Reads one message.
      *
-     * @throws MalformedPacketException if these bytes are no message
+     * @throws MalformedPacketException if the bytes are not a valid message
      */
     static RumorMessage decode(ByteBuffer from) {
         return Examples.ALL.getFirst().visitFields(Fields.reader(from));

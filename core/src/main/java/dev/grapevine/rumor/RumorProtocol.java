@@ -61,7 +61,7 @@ public final class RumorProtocol implements Protocol<RumorMessage, PublishRumor>
             this.id = id;
         }
 
-        /** The numbers of the stored rumors. */
+        /** Returns the numbers of the stored rumors. */
         List<Range> storedRanges() {
             return rumors.isEmpty() ? List.of() : stored.from(rumors.firstKey());
         }

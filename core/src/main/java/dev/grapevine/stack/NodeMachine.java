@@ -523,17 +523,17 @@ public final class NodeMachine implements Machine {
         return membership;
     }
 
-    /** The rumors of this node. */
+    /** Returns the rumors of this node. */
     public RumorProtocol rumors() {
         return protocols.get(RumorProtocol.class);
     }
 
-    /** The topics of this node. */
+    /** Returns the topics of this node. */
     public TopicProtocol topics() {
         return protocols.get(TopicProtocol.class);
     }
 
-    /** The replicated state of this node. */
+    /** Returns the replicated state of this node. */
     public StateReplica state() {
         return protocols.get(StateReplica.class);
     }
@@ -548,7 +548,7 @@ public final class NodeMachine implements Machine {
         return sessions.badPackets(reason);
     }
 
-    /** Number of valid packets since the start. */
+    /** Returns the number of valid packets since the start. */
     public long goodPackets() {
         return goodPackets;
     }

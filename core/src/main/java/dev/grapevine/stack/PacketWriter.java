@@ -49,7 +49,7 @@ final class PacketWriter {
         this.effects = effects;
     }
 
-    /** Bytes of messages that fit one packet. */
+    /** Returns the bytes of messages that fit one packet. */
     int bodyBytes() {
         return MAX_BYTES - envelope.overheadBytes();
     }

@@ -118,7 +118,7 @@ final class PeerSessions {
         if (identities.size() > MAX_IDENTITIES) identities.removeFirst();
     }
 
-    /** The identity to which packets for this member are bound. */
+    /** Returns the identity to which packets for this member are bound. */
     static long identity(Member member) {
         return Hash.join(Hash.of(member.name()), member.generation());
     }

@@ -223,7 +223,7 @@ final class ProtocolDispatcher {
         return index < 0 || index >= byNumber.length ? null : byNumber[index];
     }
 
-    /** Whether a protocol has this number. Other numbers belong to membership or are unknown. */
+    /** Returns whether a protocol has this number. Other numbers belong to membership or are unknown. */
     boolean hasProtocol(int number) {
         return find(number) != null;
     }
@@ -255,7 +255,7 @@ final class ProtocolDispatcher {
         return runner == null || runner.protocol.contains(range.range());
     }
 
-    /** The protocol of this class. */
+    /** Returns the protocol of this class. */
     <P extends Protocol<?, ?>> P get(Class<P> type) {
         for (Runner<?, ?> runner : runners) if (type.isInstance(runner.protocol)) return type.cast(runner.protocol);
         throw new IllegalArgumentException("unknown protocol: " + type);

@@ -19,7 +19,7 @@ public record TypedMessage(int type, Encodable message) {
         return sizeBytes(message.sizeBytes());
     }
 
-    /** The size of a message whose fields take that many bytes. */
+    /** Returns the size of a message whose fields take that many bytes. */
     static int sizeBytes(int fieldBytes) {
         return 1 + Wire.varintSize(fieldBytes) + fieldBytes;
     }

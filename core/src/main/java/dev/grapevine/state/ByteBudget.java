@@ -21,7 +21,7 @@ final class ByteBudget {
         return capacity;
     }
 
-    /** Bytes that may be sent now; may be negative. */
+    /** Returns the bytes that may be sent now; may be negative. */
     long available(long nowNanos) {
         tokens = Math.min(capacity, tokens + (nowNanos - refilledNanos) * (double) perSecond / 1e9);
         refilledNanos = nowNanos;

@@ -32,8 +32,8 @@ public final class CounterState {
             return new Sum(plus(increments, other.increments), plus(decrements, other.decrements));
         }
 
-        private static long plus(long sum, long more) {
-            return Math.min(sum, Long.MAX_VALUE - more) + more;
+        private static long plus(long sum, long amount) {
+            return Math.min(sum, Long.MAX_VALUE - amount) + amount;
         }
     }
 
@@ -46,8 +46,8 @@ public final class CounterState {
         static NodeTotals of(@Nullable Entry entry) {
             NodeTotals merged = new NodeTotals();
             if (entry != null)
-                for (Sibling each : entry.siblings())
-                    merged.join(read(each.value().bytes()));
+                for (Sibling sibling : entry.siblings())
+                    merged.join(read(sibling.value().bytes()));
             return merged;
         }
 

@@ -114,7 +114,7 @@ final class DeltaExchange {
         return Math.min(replica.datagramBytes, (long) (replica.budget.capacity() / 2));
     }
 
-    /** Whether more than half of the budget is left. */
+    /** Returns whether more than half of the budget is left. */
     boolean hasSpareBytes() {
         return 2 * replica.budget.available(replica.nowNanos) > replica.budget.capacity();
     }

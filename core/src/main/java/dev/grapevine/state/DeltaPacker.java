@@ -29,7 +29,7 @@ final class DeltaPacker {
     private final List<Encoded> packed = new ArrayList<>();
     private final Set<StateKey> sent = new HashSet<>(); // keys with several origins are sent once per message
     private Fields out = Fields.growingWriter();
-    private boolean isEmpty = true; // the present message has no items
+    private boolean isEmpty = true; // the current message has no items
     private long remainingBytes;
 
     /** An origin whose updates above {@code from} a peer lacks. */

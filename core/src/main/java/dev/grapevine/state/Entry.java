@@ -240,7 +240,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
         return id >>> 16;
     }
 
-    /** The sibling with the highest hybrid logical clock, then the highest dot. The entry must have a value. */
+    /** Returns the sibling with the highest hybrid logical clock, then the highest dot. The entry must have a value. */
     public Sibling latest() {
         Sibling latest = siblings.getFirst();
         for (int i = 1; i < siblings.size(); i++)

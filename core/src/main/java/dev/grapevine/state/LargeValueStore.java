@@ -16,23 +16,23 @@ final class LargeValueStore {
 
     private record Counted(Value value, int references, int sharedReferences) {}
 
-    /** Bytes of all values in all entries, including small and missing ones. */
+    /** Returns the bytes of all values in all entries, including small and missing ones. */
     long bytes() {
         return bytes;
     }
 
-    /** Whether a shared entry has this value. */
+    /** Returns whether a shared entry has this value. */
     boolean isShared(ContentId id) {
         Counted content = contents.get(id);
         return content != null && content.sharedReferences() > 0;
     }
 
-    /** All large values, including missing ones. */
+    /** Returns all large values, including missing ones. */
     Set<ContentId> ids() {
         return contents.keySet();
     }
 
-    /** A large value with its bytes; null if they are missing. */
+    /** Returns a large value with its bytes; null if they are missing. */
     @Nullable
     Value get(ContentId id) {
         Counted content = contents.get(id);
@@ -41,8 +41,8 @@ final class LargeValueStore {
 
     /** Updates the reference counts after an entry changed. */
     void onReplaced(StateKey key, Entry before, Entry after) {
-        for (Sibling each : after.siblings()) count(key, each.value(), 1);
-        for (Sibling each : before.siblings()) count(key, each.value(), -1);
+        for (Sibling sibling : after.siblings()) count(key, sibling.value(), 1);
+        for (Sibling sibling : before.siblings()) count(key, sibling.value(), -1);
     }
 
     private void count(StateKey key, Value value, int delta) {
@@ -69,7 +69,7 @@ final class LargeValueStore {
         return entry.filled(this::get);
     }
 
-    /** All values whose bytes are missing. */
+    /** Returns all values whose bytes are missing. */
     List<ContentId> missing() {
         return ids().stream().filter(id -> get(id) == null).toList();
     }

@@ -34,7 +34,7 @@ final class LiveView {
         return hash;
     }
 
-    /** This node's bit. */
+    /** Returns this node's bit. */
     int self() {
         return self;
     }
@@ -44,7 +44,7 @@ final class LiveView {
         return members.get((self + distance) % size()).address();
     }
 
-    /** Whether this node and the {@code count} members after it are in the set. */
+    /** Returns whether this node and the {@code count} members after it are in the set. */
     boolean containsSubtree(int count, BitSet bits) {
         for (int i = 0; i <= count; i++) if (!bits.get((self + i) % size())) return false;
         return true;

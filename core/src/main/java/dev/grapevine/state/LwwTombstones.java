@@ -55,10 +55,10 @@ final class LwwTombstones {
 
     private void setTimer() {
         long oldest = Math.max(since.values().iterator().next(), allLiveSinceNanos);
-        long soon = replica.nowNanos + replica.settings.intervalNanos();
+        long nextRoundNanos = replica.nowNanos + replica.settings.intervalNanos();
         replica.timers.set(
                 StateReplica.Timer.EXPIRE_LWW_TOMBSTONES,
-                since.size() > MAX_TOMBSTONES ? soon : Math.max(soon, oldest + graceNanos));
+                since.size() > MAX_TOMBSTONES ? nextRoundNanos : Math.max(nextRoundNanos, oldest + graceNanos));
     }
 
     /** Converts the expired deletes to ordinary tombstones. */

@@ -12,7 +12,7 @@ import java.util.List;
  * is only a 64-bit hash.
  */
 public final class Origin implements Comparable<Origin>, Recordable {
-    /** Most bytes of a node's name in UTF-8. */
+    /** Maximum size in bytes of a node's name in UTF-8. */
     public static final int MAX_NODE_BYTES = 128;
 
     /** Largest generation. */

@@ -77,7 +77,7 @@ final class OriginLog {
         return !held.isEmpty() && held.remove(key) != null;
     }
 
-    /** The slots above {@code from}, including those above the clock. */
+    /** Returns the slots above {@code from}, including those above the clock. */
     NavigableMap<Long, StateKey> after(long from) {
         return slots().tailMap(from, false);
     }
@@ -86,7 +86,7 @@ final class OriginLog {
         return slots().values();
     }
 
-    /** The newest version of any key, 0 for none. */
+    /** Returns the newest version of any key, 0 for none. */
     long last() {
         return slots().isEmpty() ? 0 : slots.lastKey();
     }
@@ -111,7 +111,7 @@ final class OriginLog {
         return beyond != 0;
     }
 
-    /** Whether an update below the clock may be missing. */
+    /** Returns whether an update below the clock may be missing. */
     boolean mayHaveGap() {
         return complete < clock;
     }

@@ -43,7 +43,7 @@ final class OriginLogRegistry {
         this.onDropped = onDropped;
     }
 
-    /** The log of an origin, created if there is none. */
+    /** Returns the log of an origin, created if there is none. */
     OriginLog of(Origin origin) {
         OriginLog log = logs.get(origin);
         if (log != null) return log;
@@ -77,14 +77,14 @@ final class OriginLogRegistry {
         return ended;
     }
 
-    /** The log of an origin, to read only; null if there is none. */
+    /** Returns the log of an origin, to read only; null if there is none. */
     @Nullable
     OriginLog get(Origin origin) {
         OriginLog log = logs.get(origin);
         return log == null && origin.shared() ? fromArchive(origin.hash()) : log;
     }
 
-    /** The log of an origin, to read only; null if there is none. */
+    /** Returns the log of an origin, to read only; null if there is none. */
     @Nullable
     OriginLog get(long originHash) {
         OriginLog log = byHash.get(originHash);
@@ -158,7 +158,7 @@ final class OriginLogRegistry {
         return log != null && log.ended;
     }
 
-    /** All logs in the order of their creation. */
+    /** Returns all logs in the order of their creation. */
     Collection<OriginLog> all() {
         return Collections.unmodifiableCollection(logs.values());
     }

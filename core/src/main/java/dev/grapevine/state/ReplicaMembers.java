@@ -36,7 +36,7 @@ final class ReplicaMembers {
         }
     }
 
-    /** All members, failed ones included, ascending by name. */
+    /** Returns all members, failed ones included, ascending by name. */
     Collection<Member> all() {
         return byName.values();
     }
@@ -51,7 +51,7 @@ final class ReplicaMembers {
         return writers;
     }
 
-    /** Whether all members are live, so that no unreachable node can hold other state. */
+    /** Returns whether all members are live, so that no unreachable node can hold other state. */
     boolean allLive() {
         return allLive;
     }

@@ -34,16 +34,16 @@ public record Segment(Origin origin, long from, long to, long need, long collect
         Item visitFields(Fields f, Origin writer, long before) {
             long step = f.varint(Math.max(0, version - before), 0, Origin.MAX_VERSION - before);
             if (step == 0) return null;
-            StateKey passed = key.visitFields(f, writer.node());
-            Entry state = visitEntry(f, passed, writer, before + step);
-            return f.isReading() ? new Item(before + step, passed, state) : this;
+            StateKey visited = key.visitFields(f, writer.node());
+            Entry state = visitEntry(f, visited, writer, before + step);
+            return f.isReading() ? new Item(before + step, visited, state) : this;
         }
 
         /**
          * Visits the entry. It starts with 0 for the compact form, 1 if it is omitted, otherwise the size of its
          * version vector plus one.
          */
-        private @Nullable Entry visitEntry(Fields f, StateKey passed, Origin writer, long itemVersion) {
+        private @Nullable Entry visitEntry(Fields f, StateKey visited, Origin writer, long itemVersion) {
             Entry state = entry == null ? Entry.ABSENT : entry;
             boolean isCompact = state.isSingleWrite(itemVersion);
             int kind =
@@ -55,13 +55,13 @@ public record Segment(Origin origin, long from, long to, long need, long collect
                         .visitFields(f);
                 return f.isReading() ? Entry.side(new Sibling(writer, itemVersion, 0, value)) : state;
             }
-            Entry read = state.visitFields(f, passed, state.context().visitFields(f, kind - 1));
+            Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - 1));
             f.check(!f.isReading() || read.context().covers(writer, itemVersion));
             return read;
         }
     }
 
-    /** The newest version that this segment names. */
+    /** Returns the newest version that this segment names. */
     long last() {
         return items.isEmpty() ? to : Math.max(to, items.getLast().version());
     }

@@ -19,11 +19,11 @@ public record Sibling(Origin origin, long version, long timestamp, Value value) 
         long number = f.varint(version, 1, Origin.MAX_VERSION);
         int kind = f.u8(value.isDelete() ? 2 : timestamp == 0 ? 0 : 1, 0, 2);
         long time = kind == 0 ? 0 : f.i64(timestamp);
-        Value passed = kind == 2 ? Value.DELETED : value.visitFields(f);
+        Value visited = kind == 2 ? Value.DELETED : value.visitFields(f);
         if (!f.isReading()) return this;
         // A delete is a value only in LWW maps.
         f.check(time >= 0 && (kind < 2 || Namespaces.isLww(key)) && vector.covers(writer, number));
-        return new Sibling(writer, number, time, passed);
+        return new Sibling(writer, number, time, visited);
     }
 
     /** Returns whether that version vector covers this write. */

@@ -180,19 +180,19 @@ final class StabilityTracker {
         if (waits.isEmpty() && !tracking) return;
         VersionVector watched = VersionVector.EMPTY;
         int own = 0;
-        for (Watch each : watches.values()) {
-            if (!each.isLocal() || each == collecting) continue;
-            if (!view.isFull(each.bits)) own++;
-            watched = watched.join(each.localCut);
+        for (Watch watch : watches.values()) {
+            if (!watch.isLocal() || watch == collecting) continue;
+            if (!view.isFull(watch.bits)) own++;
+            watched = watched.join(watch.localCut);
         }
         if (own >= MAX_LOCAL_WATCHES) return;
         for (Origin origin : origins) { // separate, so that a large value of one does not delay the other
             long version = 0;
-            for (Wait each : waits)
-                if (each.write.origin().equals(origin)) version = Math.max(version, each.write.version());
+            for (Wait wait : waits)
+                if (wait.write.origin().equals(origin)) version = Math.max(version, wait.write.version());
             if (tracking && own == 0)
-                for (UnreplicatedWrite each : unreplicated)
-                    if (each.origin().equals(origin)) version = Math.max(version, each.version());
+                for (UnreplicatedWrite write : unreplicated)
+                    if (write.origin().equals(origin)) version = Math.max(version, write.version());
             if (version > watched.get(origin)) add(VersionVector.of(origin, version));
         }
     }
@@ -394,7 +394,7 @@ final class StabilityTracker {
         replica.publish(new StateEvent.ConvergenceChanged(current));
     }
 
-    /** The members of the view that are known to have an update of this node. */
+    /** Returns the members of the view that are known to have an update of this node. */
     private BitSet seenBy(Origin origin, long version) {
         BitSet bits = new BitSet();
         bits.set(view.self());

@@ -16,7 +16,7 @@ public record StateKey(String owner, String namespace, String name) implements C
     /** Maximum size of a namespace, including its type prefix. */
     public static final int MAX_NAMESPACE_BYTES = 128;
 
-    /** Most bytes of a key. */
+    /** Maximum size in bytes of a key. */
     public static final int MAX_NAME_BYTES = 255;
 
     /**
@@ -42,12 +42,12 @@ public record StateKey(String owner, String namespace, String name) implements C
     /** Visits a key of this owner, which is empty for a shared entry. */
     StateKey visitFields(Fields f, String owner) {
         String visitedNamespace = owner.isEmpty() ? f.string(namespace, 1, MAX_NAMESPACE_BYTES) : "";
-        String passedName = f.string(name, 0, MAX_NAME_BYTES);
+        String visitedName = f.string(name, 0, MAX_NAME_BYTES);
         if (!f.isReading()) return this;
         return new StateKey(
                 owner,
                 visitedNamespace.equals(namespace) ? namespace : visitedNamespace,
-                passedName); // share equal strings
+                visitedName); // share equal strings
     }
 
     /** Returns a key in a node's state, which only that node may write. */
@@ -60,7 +60,7 @@ public record StateKey(String owner, String namespace, String name) implements C
         return new StateKey("", namespace, name);
     }
 
-    /** Whether any node may write this entry. */
+    /** Returns whether any node may write this entry. */
     public boolean isShared() {
         return owner.isEmpty();
     }

@@ -76,7 +76,7 @@ final class StateLoader {
         return progress.keySet();
     }
 
-    /** The shared entries. */
+    /** Returns the shared entries. */
     Snapshot snapshot() {
         if (!isFilled)
             entries.replaceAll(saved -> {

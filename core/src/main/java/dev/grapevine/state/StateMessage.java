@@ -37,8 +37,8 @@ public sealed interface StateMessage extends Encodable {
 
         private OriginVersion visitFields(Fields f) {
             long originHash = f.i64(origin);
-            long passed = f.varint(version << 1 | (beyond == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
-            return new OriginVersion(originHash, passed >>> 1, (passed & 1) == 0 ? 0 : f.i32(beyond));
+            long visited = f.varint(version << 1 | (beyond == 0 ? 0 : 1), 0, Origin.MAX_VERSION << 1 | 1);
+            return new OriginVersion(originHash, visited >>> 1, (visited & 1) == 0 ? 0 : f.i32(beyond));
         }
     }
 
@@ -109,7 +109,7 @@ public sealed interface StateMessage extends Encodable {
     record Fetch(int exchange, boolean allOthers, long[] ids, List<StateKey> keys, long[] referenced)
             implements StateMessage {}
 
-    /** The present state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
+    /** The current state of the requested keys; {@link Entry#ABSENT} if the sender has nothing. */
     record Entries(int exchange, List<KeyedEntry> items) implements StateMessage {}
 
     /**
@@ -133,13 +133,13 @@ public sealed interface StateMessage extends Encodable {
     /** Transfers the bytes of a large value. */
     record Transfer(TransferMessage message) implements StateMessage {}
 
-    /** Most hashes in a {@link Summary}. */
+    /** Maximum number of hashes in a {@link Summary}. */
     int MAX_HASHES = 1 << 12;
 
-    /** Most members in a view. */
+    /** Maximum number of members in a view. */
     int MAX_VIEW = 1 << 20;
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         static final List<StateMessage> ALL = List.of(
                 new Summary(new int[1], 0, 0, 0, List.of()),

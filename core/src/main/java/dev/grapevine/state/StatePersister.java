@@ -43,8 +43,8 @@ final class StatePersister {
     }
 
     private void touch(Entry entry) {
-        for (Sibling each : entry.siblings()) {
-            ContentId id = each.value().id();
+        for (Sibling sibling : entry.siblings()) {
+            ContentId id = sibling.value().id();
             if (id != null) changedContents.add(id);
         }
     }
@@ -64,7 +64,7 @@ final class StatePersister {
         }
     }
 
-    /** The changes since the last call; null if there are none. */
+    /** Returns the changes since the last call; null if there are none. */
     StateEvent.@Nullable Persist pollChanges() {
         List<StorageRecord> records = new ArrayList<>();
         for (ContentId id : changedContents) {

@@ -467,7 +467,7 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
 
     // ---- accessors, valid between inputs ----
 
-    /** This node's state. */
+    /** Returns this node's store. */
     public StateStore store() {
         return store;
     }
@@ -507,17 +507,17 @@ public final class StateReplica implements Protocol<StateMessage, StateCommand> 
         return nodeState;
     }
 
-    /** The origin of this node's writes to shared entries. */
+    /** Returns the origin of this node's writes to shared entries. */
     public Origin sharedOrigin() {
         return shared;
     }
 
-    /** How many members are known to have this node's writes. */
+    /** Returns how many members are known to have this node's writes. */
     public Convergence convergence() {
         return stability.convergence();
     }
 
-    /** Bytes of all messages sent so far. */
+    /** Returns the bytes of all messages sent so far. */
     public long sentBytes() {
         return sentBytes;
     }

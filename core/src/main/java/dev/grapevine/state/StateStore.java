@@ -60,17 +60,17 @@ public final class StateStore {
 
     // ---- visible state ----
 
-    /** The visible entry of a key, including a tombstone; null if there is none. */
+    /** Returns the visible entry of a key, including a tombstone; null if there is none. */
     public @Nullable Entry get(StateKey key) {
         return visible.entries.get(key);
     }
 
-    /** All visible entries by key, including tombstones; a view. */
+    /** Returns all visible entries by key, including tombstones; a view. */
     public NavigableMap<StateKey, Entry> entries() {
         return Collections.unmodifiableNavigableMap(visible.entries);
     }
 
-    /** Number of keys with a value. */
+    /** Returns the number of keys with a value. */
     public int size() {
         return visible.size();
     }
@@ -85,7 +85,7 @@ public final class StateStore {
         return visible.contentHash();
     }
 
-    /** Whether all known values are visible, and no others. */
+    /** Returns whether all known values are visible, and no others. */
     boolean isSettled() {
         return pending.isEmpty() && !visible.hasInherited();
     }
@@ -100,14 +100,14 @@ public final class StateStore {
         return vector.isCoveredBy((origin, version) -> visibleVersion(origin) >= version);
     }
 
-    /** The known origins, in the order in which they became known. */
+    /** Returns the known origins, in the order in which they became known. */
     public Collection<Origin> origins() {
         return logs.origins();
     }
 
     // ---- known state ----
 
-    /** The known state of a key, visible or not; {@link Entry#ABSENT} for nothing. */
+    /** Returns the known state of a key, visible or not; {@link Entry#ABSENT} for nothing. */
     Entry known(StateKey key) {
         Entry waiting = pending.isEmpty() ? null : pending.get(key);
         return waiting == null ? visible.get(key) : waiting;
@@ -270,9 +270,9 @@ public final class StateStore {
 
     /** Replaces a key's known entry, and makes it visible if all its bytes are available. */
     void replace(StateKey key, Entry before, Entry known) {
-        for (Sibling each : known.siblings()) {
-            ContentId id = each.value().id();
-            if (id != null && each.value().isPresent()) onValueArrived(id, each.value());
+        for (Sibling sibling : known.siblings()) {
+            ContentId id = sibling.value().id();
+            if (id != null && sibling.value().isPresent()) onValueArrived(id, sibling.value());
         }
         Entry after = largeValues.filled(known);
         largeValues.onReplaced(key, before, after);

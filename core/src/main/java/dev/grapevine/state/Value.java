@@ -53,7 +53,7 @@ public final class Value implements Recordable {
         return value;
     }
 
-    /** A large value whose bytes are missing. */
+    /** Returns a large value whose bytes are missing. */
     static Value absent(ContentId id) {
         return new Value(id, null);
     }
@@ -69,7 +69,7 @@ public final class Value implements Recordable {
         return known == null ? NONE : known;
     }
 
-    /** The bytes of a large value, to send them to others. */
+    /** Returns the bytes of a large value, to send them to others. */
     Content content() {
         Content known = content;
         if (known == null) content = known = Content.of(bytes());
@@ -85,11 +85,11 @@ public final class Value implements Recordable {
     Value visitFields(Fields f) {
         int size = f.varint(size(), 0, MAX_BYTES);
         if (size > INLINE_BYTES) {
-            ContentId passed = (id == null ? ContentId.NONE : id).visitFields(f, size);
-            return f.isReading() ? absent(passed) : this;
+            ContentId visited = (id == null ? ContentId.NONE : id).visitFields(f, size);
+            return f.isReading() ? absent(visited) : this;
         }
-        byte[] passed = f.raw(bytes(), size);
-        return f.isReading() ? of(passed) : this;
+        byte[] visited = f.raw(bytes(), size);
+        return f.isReading() ? of(visited) : this;
     }
 
     boolean isDelete() {
@@ -109,7 +109,7 @@ public final class Value implements Recordable {
         return id == null ? bytes().length : id.sizeBytes();
     }
 
-    /** The id of a large value; null for a small one. */
+    /** Returns the id of a large value; null for a small one. */
     @Nullable
     ContentId id() {
         return id;

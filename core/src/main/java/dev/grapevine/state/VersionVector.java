@@ -67,16 +67,16 @@ public final class VersionVector implements Recordable {
     /** Visits {@code size} origins with their versions. */
     VersionVector visitFields(Fields f, int size) {
         f.require(2L * size);
-        VersionVector passed = f.isReading() ? new VersionVector(new Origin[size], new long[size]) : this;
+        VersionVector visited = f.isReading() ? new VersionVector(new Origin[size], new long[size]) : this;
         for (int i = 0; i < size; i++) {
             Origin origin = (i < origins.length ? origins[i] : ANY).visitFields(f);
             long version = f.varint(f.isReading() ? 0 : versions[i], 1, Origin.MAX_VERSION);
             if (!f.isReading()) continue;
-            f.check(i == 0 || passed.origins[i - 1].compareTo(origin) < 0);
-            passed.origins[i] = origin;
-            passed.versions[i] = version;
+            f.check(i == 0 || visited.origins[i - 1].compareTo(origin) < 0);
+            visited.origins[i] = origin;
+            visited.versions[i] = version;
         }
-        return size == 0 ? EMPTY : passed;
+        return size == 0 ? EMPTY : visited;
     }
 
     /** Returns the part of this vector whose origins match the predicate. */
@@ -87,22 +87,22 @@ public final class VersionVector implements Recordable {
         return filtered;
     }
 
-    /** Number of origins in this context. */
+    /** Returns the number of origins in this context. */
     public int size() {
         return origins.length;
     }
 
-    /** The origin at {@code index}, in ascending order. */
+    /** Returns the origin at {@code index}, in ascending order. */
     public Origin origin(int index) {
         return origins[index];
     }
 
-    /** The newest version seen of {@link #origin origin(index)}. */
+    /** Returns the newest version seen of {@link #origin origin(index)}. */
     public long version(int index) {
         return versions[index];
     }
 
-    /** The newest version seen of {@code origin}, 0 if none. */
+    /** Returns the newest version seen of {@code origin}, 0 if none. */
     public long get(Origin origin) {
         int at = Arrays.binarySearch(origins, origin);
         return at < 0 ? 0 : versions[at];

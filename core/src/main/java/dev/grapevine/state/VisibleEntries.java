@@ -19,7 +19,7 @@ final class VisibleEntries {
     private long contentHash; // excludes the unhashed entries
     private int live;
 
-    /** Number of keys with a value. */
+    /** Returns the number of keys with a value. */
     int size() {
         return live;
     }
@@ -37,7 +37,7 @@ final class VisibleEntries {
         }
     }
 
-    /** The visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
+    /** Returns the visible entry, unless it belongs to an ended process; {@link Entry#ABSENT} for none. */
     Entry get(StateKey key) {
         return isInherited(key) ? Entry.ABSENT : entries.getOrDefault(key, Entry.ABSENT);
     }

@@ -72,7 +72,7 @@ final class AntiEntropy {
             context.timers.set(new Timer.ProbeDue(), dueNanos);
     }
 
-    /** The time until the next regular probe. */
+    /** Returns the time until the next regular probe. */
     long nextProbeDelayNanos() {
         if (catchUpProbes == 0) return context.flapDamper.probeIntervalNanos();
         catchUpProbes--;

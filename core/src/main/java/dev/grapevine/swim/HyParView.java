@@ -28,7 +28,7 @@ public final class HyParView {
      * @param shuffleActive active peers sent in a shuffle, {@code >= 0}; 3
      * @param shufflePassive passive peers sent in a shuffle, {@code >= 0}; 4
      * @param shuffleNanos time between shuffles, nanoseconds, {@code > 0}
-     * @param replyNanos timeout of a request to become a neighbour, nanoseconds, {@code > 0}
+     * @param replyNanos timeout of a request to become a neighbor, nanoseconds, {@code > 0}
      */
     public record Settings(
             int activeSize,
@@ -39,13 +39,13 @@ public final class HyParView {
             int shufflePassive,
             long shuffleNanos,
             long replyNanos) {
-        /** The paper's sizes for ten thousand nodes. */
+        /** Returns the paper's sizes for ten thousand nodes. */
         public static Settings of(long shuffleNanos, long replyNanos) {
             return new Settings(5, 30, 6, 3, 3, 4, shuffleNanos, replyNanos);
         }
     }
 
-    /** Most peers in a shuffle; a message with more is malformed. */
+    /** Maximum number of peers in a shuffle; a message with more is malformed. */
     public static final int MAX_SHUFFLED = 64;
 
     /** The messages between nodes. */
@@ -69,7 +69,7 @@ public final class HyParView {
         /** The reply to {@link Join} and {@link Neighbor}. */
         record NeighborReply(boolean accepted) implements Message {}
 
-        /** The sender is alive but no longer a neighbour. */
+        /** The sender is alive but no longer a neighbor. */
         record Disconnect() implements Message {}
 
         /** Peers that {@code origin} knows, to be exchanged with the node at the end of the walk. */
@@ -132,12 +132,12 @@ public final class HyParView {
         timers.set(new Timer.NextShuffle(), random.nextLong(settings.shuffleNanos()));
     }
 
-    /** The present neighbours, at most {@code activeSize}. */
+    /** Returns the current neighbors, at most {@code activeSize}. */
     public List<Address> active() {
         return List.copyOf(active);
     }
 
-    /** Replacements for neighbours, at most {@code passiveSize}; none of them is a neighbour now. */
+    /** Replacements for neighbors, at most {@code passiveSize}; none of them is a neighbor now. */
     public List<Address> passive() {
         return List.copyOf(passive);
     }
@@ -236,7 +236,7 @@ public final class HyParView {
         fill(nowNanos, effects);
     }
 
-    // ---- neighbours
+    // ---- neighbors
 
     private void onUnreachable(Address peer, long nowNanos, List<Effect> effects) {
         requested.remove(peer);

@@ -99,7 +99,7 @@ final class JoinHandler {
         if (needsNewGeneration)
             admitNow(claim.withGeneration(Math.min(Member.MAX_GENERATION, known.generation() + 1)), from);
         else if (isRetry || from.isStream()) {
-            // The table may still be on its way.
+            // The table may still be in flight.
             long sentNanos =
                     isRetry && known.isLive() ? context.table.provenance(row).atNanos() : Long.MIN_VALUE / 2;
             if (from.isStream() || context.nowNanos - sentNanos >= context.settings.seedRetryNanos() / 2)
@@ -162,7 +162,7 @@ final class JoinHandler {
         if (members.size() >= (kind == Kind.RETURNED ? MIN_RETURN_GROUP : 1)) announcer.announce(kind, members);
     }
 
-    /** Sends the table to one joiner immediately. The others are told shortly after. */
+    /** Sends the table to one joiner immediately. The others are notified shortly after. */
     private void admitNow(Member joiner, Route from) {
         memberList.applyAliveQuietly(joiner, 0, from);
         announcer.sendTable(joiner, from);

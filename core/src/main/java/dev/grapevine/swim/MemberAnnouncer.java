@@ -211,7 +211,7 @@ final class MemberAnnouncer {
             return Arrays.binarySearch(names, context.table.hash(row)) >= 0;
         }
 
-        /** The live members without the announced ones. */
+        /** Returns the live members without the announced ones. */
         List<Member> others() {
             if (others.isEmpty()) {
                 others = new ArrayList<>();

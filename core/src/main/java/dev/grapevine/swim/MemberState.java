@@ -14,7 +14,7 @@ final class MemberState {
 
     /** As in the table; after removal, the last known state. */
     Member member;
-    /** When and how this node learned the present state. */
+    /** When and how this node learned the current state. */
     Provenance provenance;
     /** The row in the table, -1 after removal. */
     int row;
@@ -42,7 +42,7 @@ final class MemberState {
         this.row = row;
     }
 
-    /** When this node learned the present state. */
+    /** Returns when this node learned the current state. */
     long sinceNanos() {
         return provenance.atNanos();
     }

@@ -40,13 +40,13 @@ final class MemberTable {
         return members[row];
     }
 
-    /** When and how this node learned the present state of that member. */
+    /** Returns when and how this node learned the current state of that member. */
     Provenance provenance(int row) {
         MemberState state = states[row];
         return state == null ? provenance[row] : state.provenance;
     }
 
-    /** Past evidence about that member, oldest first; null if it only ever joined. */
+    /** Returns past evidence about that member, oldest first; null if it only ever joined. */
     @Nullable
     ArrayDeque<Evidence> history(int row) {
         MemberState state = states[row];
@@ -70,7 +70,7 @@ final class MemberTable {
         return versions[row];
     }
 
-    /** Number of members that are alive or suspect. */
+    /** Returns the number of members that are alive or suspect. */
     int live() {
         return live;
     }
@@ -84,7 +84,7 @@ final class MemberTable {
         return digest;
     }
 
-    /** The row of that member, -1 if the name is unknown. */
+    /** Returns the row of that member, -1 if the name is unknown. */
     int row(String name) {
         long hash = Member.hash(name);
         int mask = index.length - 1;
@@ -162,7 +162,7 @@ final class MemberTable {
         states[last] = null;
     }
 
-    /** All rows whose name hash lies on the ring between {@code from} and {@code to}, members that left included. */
+    /** Returns all rows whose name hash lies on the ring between {@code from} and {@code to}, members that left included. */
     int[] between(long from, long to) {
         int mask = index.length - 1;
         int first = slot(from);

@@ -230,7 +230,7 @@ public final class Membership {
         leaving = true;
         int rounds = view.beginLeave();
         self.announceLeave();
-        if (context.table.live() == 0) rounds = 0; // no peers to tell
+        if (context.table.live() == 0) rounds = 0; // no peers to notify
         context.timers.set(new Timer.LeaveEnd(), context.nowNanos + rounds * context.settings.gossipIntervalNanos());
     }
 
@@ -277,7 +277,7 @@ public final class Membership {
         return seeds.isJoining();
     }
 
-    /** Number of members that are alive or suspect. Includes this node until it has left. */
+    /** Returns the number of members that are alive or suspect. Includes this node until it has left. */
     public int liveMembers() {
         return context.table.live();
     }
@@ -289,7 +289,7 @@ public final class Membership {
         return members;
     }
 
-    /** The member with that name; null if it is unknown. */
+    /** Returns the member with that name; null if it is unknown. */
     public @Nullable Member member(String name) {
         return context.table.member(name);
     }
@@ -304,7 +304,7 @@ public final class Membership {
         return context.health.score();
     }
 
-    /** A 32-bit digest of the member table without members that left. Nodes that agree have the same digest. */
+    /** Returns a 32-bit digest of the member table without members that left. Nodes that agree have the same digest. */
     public int digest() {
         return context.table.digest();
     }
@@ -356,7 +356,7 @@ public final class Membership {
         prober.preferRelays(detour);
     }
 
-    /** The evidence for a member's present status, oldest first; empty if the member is unknown. */
+    /** Returns the evidence for a member's present status, oldest first; empty if the member is unknown. */
     public List<Evidence> why(String name) {
         return memberList.why(name);
     }
@@ -367,7 +367,7 @@ public final class Membership {
         return state == null || state.phiAccrual == null ? 0 : state.phiAccrual.phi(context.nowNanos);
     }
 
-    /** Whether this node is leaving. */
+    /** Returns whether this node is leaving. */
     public boolean isLeaving() {
         return leaving;
     }

@@ -18,7 +18,7 @@ public sealed interface Message extends Encodable {
         return MessageCodec.visitFields(this, f, UnaryOperator.identity());
     }
 
-    /** The type of this message on the wire, from 1. */
+    /** Returns the type of this message on the wire, from 1. */
     default int type() {
         return Fields.typeTagOf(this, MessageCodec.PROTOTYPES);
     }
@@ -136,7 +136,7 @@ public sealed interface Message extends Encodable {
      * queue.
      */
     sealed interface Update extends Message {
-        /** The name of the member that changed. */
+        /** Returns the name of the member that changed. */
         String name();
 
         /** Returns how often the update was forwarded; saturates at 255. */
@@ -186,10 +186,10 @@ public sealed interface Message extends Encodable {
      */
     record FailureReport(
             String reporter, List<String> confirmers, List<Probe> probes, int localHealth, long silentMillis) {
-        /** Most confirmers on the wire. */
+        /** Maximum number of confirmers on the wire. */
         public static final int MAX_CONFIRMERS = 4;
 
-        /** Most probes on the wire. */
+        /** Maximum number of probes on the wire. */
         public static final int MAX_PROBES = 6;
 
         /** One probe and its result. */

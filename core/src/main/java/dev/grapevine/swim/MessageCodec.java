@@ -32,7 +32,7 @@ final class MessageCodec {
     private static final FailureReport.Probe PROBE = new FailureReport.Probe(ProbeType.UDP, ProbeResult.ACK, 0);
     private static final int[] NONE = {};
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     static final List<Message> PROTOTYPES = List.of(
             new Message.Ping(0, 0, 0),
             new Message.Ack(0, 0),
@@ -166,7 +166,7 @@ final class MessageCodec {
         return f.varint(incarnation, 0, Member.MAX_INCARNATION);
     }
 
-    /** The size of a member on the wire. */
+    /** Returns the size of a member on the wire. */
     static int sizeBytes(Member member) {
         Fields sizer = Fields.sizer();
         member(member, sizer, UnaryOperator.identity());

@@ -29,7 +29,7 @@ final class PartialView implements ViewStrategy {
     private final HyParView overlay;
     private final List<HyParView.Effect> output = new ArrayList<>();
     private final Map<Address, Long> lost = new LinkedHashMap<>(); // unreachable former neighbors, and since when
-    private @Nullable Member sender; // of the present message
+    private @Nullable Member sender; // of the current message
     private @Nullable Address probedPassive; // a passive peer that has not acked yet
 
     PartialView(
@@ -79,7 +79,7 @@ final class PartialView implements ViewStrategy {
         seeds.onPacketFrom(from.address());
         lost.remove(from.address());
         if (from.address().equals(probedPassive)) probedPassive = null;
-        // A node without neighbours tries every sender.
+        // A node without neighbors tries every sender.
         if (context.table.live() == 1) handle(new Input.Candidates(List.of(from.address())));
     }
 

@@ -121,7 +121,7 @@ final class Prober {
         return probe(state, purpose, acked -> {});
     }
 
-    /** Probes a member. {@code callback} is told whether it acked, unless the result is inconclusive. */
+    /** Probes a member. {@code callback} receives whether it acked, unless the result is inconclusive. */
     boolean probe(MemberState state, Purpose purpose, Consumer<Boolean> callback) {
         // A final check always starts afresh: an earlier one may be for an older incarnation and so decide nothing.
         if (purpose != Purpose.FINAL_CHECK)
@@ -297,7 +297,7 @@ final class Prober {
         if (isReconnect(probe.purpose)) return;
         boolean inconclusive = !probe.refused && !context.health.maySuspect(probe.requestedNanos);
         if (inconclusive) context.health.markDegraded();
-        // The member refuted, moved or restarted meanwhile, so this probe proves nothing about its present state.
+        // The member refuted, moved or restarted meanwhile, so this probe proves nothing about its current state.
         if (state.row < 0
                 || state.member.generation() != probe.target.generation()
                 || state.member.incarnation() != probe.target.incarnation()

@@ -382,10 +382,10 @@ final class SuspicionTracker {
 
     /** Returns the number of suspicions that began within the self-preservation window. */
     private int countRecent() {
-        int begun = 0;
-        for (Iterator<SuspicionStart> latest = recent.descendingIterator(); latest.hasNext(); begun++)
+        int startedCount = 0;
+        for (Iterator<SuspicionStart> latest = recent.descendingIterator(); latest.hasNext(); startedCount++)
             if (latest.next().atNanos() <= context.nowNanos - context.settings.selfPreservationWindowNanos()) break;
-        return begun;
+        return startedCount;
     }
 
     /** Ends self-preservation after a window without a new suspicion. Each deferred suspect then gets a final probe. */

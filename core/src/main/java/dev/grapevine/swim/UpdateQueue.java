@@ -48,7 +48,7 @@ public final class UpdateQueue {
                 && alive.member().equals(member)) remove(member.name());
     }
 
-    /** Number of queued updates. */
+    /** Returns the number of queued updates. */
     public int size() {
         return sends.size();
     }

@@ -330,7 +330,7 @@ final class GapRepair {
     /**
      * Reminds a returned member of publishers that left anti-entropy early because of an apparent host suspend. If that
      * was only a clock step, the member might otherwise never learn of them. Repeats with backoff for as long as the
-     * monotonic clock would still compare them. Other members are not told, because they had the messages and may have
+     * monotonic clock would still compare them. Other members are not notified, because they had the messages and may have
      * dropped their logs.
      */
     void remind(Timer.Remind due) {
@@ -351,9 +351,9 @@ final class GapRepair {
     }
 
     /** Sends a peer this node's high-water marks for these logs. */
-    void sendWatermarks(Address to, List<PublisherLog> feeds) {
+    void sendWatermarks(Address to, List<PublisherLog> publisherLogs) {
         List<Watermark> watermarks = new ArrayList<>();
-        for (PublisherLog log : feeds) watermarks.add(new Watermark(log.key, watermark(log)));
+        for (PublisherLog log : publisherLogs) watermarks.add(new Watermark(log.key, watermark(log)));
         context.send(
                 to,
                 watermarks,

@@ -222,7 +222,7 @@ final class MessageStore {
                 break;
             }
         }
-        // No member has told us where the window starts.
+        // No member has reported where the window starts.
         if (log.low == 0 && !log.above.isEmpty() && log.above.first() <= PublisherLog.MAX_AHEAD) {
             if (context.nowNanos < log.touchedNanos + WINDOW_START_TIMEOUT_NANOS)
                 next = Math.min(next, log.touchedNanos + WINDOW_START_TIMEOUT_NANOS);

@@ -15,10 +15,10 @@ import java.util.List;
  * @param retentionMillis how long every node retains a message for repair, {@code 0..MAX_RETENTION_MILLIS}
  */
 public record PublisherId(String topic, String origin, long generation, Guarantee guarantee, int retentionMillis) {
-    /** Most bytes of a topic's name. */
+    /** Maximum size in bytes of a topic's name. */
     public static final int MAX_TOPIC_BYTES = 128;
 
-    /** Most bytes of a publisher's name. */
+    /** Maximum size in bytes of a publisher's name. */
     public static final int MAX_ORIGIN_BYTES = 128;
 
     /** Longest retention: a day. */
@@ -53,13 +53,13 @@ public record PublisherId(String topic, String origin, long generation, Guarante
     }
 
     PublisherId visitFields(Fields f) {
-        String passedTopic = f.string(topic, 1, MAX_TOPIC_BYTES);
-        String passedOrigin = f.string(origin, 1, MAX_ORIGIN_BYTES);
-        long passedGeneration = f.varint(generation, 0, TopicMessage.MAX_SEQUENCE);
-        Guarantee passedGuarantee = f.enumValue(guarantee, GUARANTEES);
-        int passedRetention = f.varint(retentionMillis, 0, MAX_RETENTION_MILLIS);
+        String visitedTopic = f.string(topic, 1, MAX_TOPIC_BYTES);
+        String visitedOrigin = f.string(origin, 1, MAX_ORIGIN_BYTES);
+        long visitedGeneration = f.varint(generation, 0, TopicMessage.MAX_SEQUENCE);
+        Guarantee visitedGuarantee = f.enumValue(guarantee, GUARANTEES);
+        int visitedRetention = f.varint(retentionMillis, 0, MAX_RETENTION_MILLIS);
         return f.isReading()
-                ? new PublisherId(passedTopic, passedOrigin, passedGeneration, passedGuarantee, passedRetention)
+                ? new PublisherId(visitedTopic, visitedOrigin, visitedGeneration, visitedGuarantee, visitedRetention)
                 : this;
     }
 

@@ -63,7 +63,7 @@ final class PublisherLog {
         boolean child; // eager push if true, otherwise lazy announcements
         boolean fresh = true; // nothing was announced yet
         int hops = -1; // of its newest lazy announcement
-        private long low; // the neighbour has everything up to here
+        private long low; // the neighbor has everything up to here
 
         private @Nullable Available announced; // the range it announced last
 
@@ -76,7 +76,7 @@ final class PublisherLog {
             return low > 0;
         }
 
-        /** The first message from {@code sequence} on that the neighbour is not known to have. */
+        /** Returns the first message from {@code sequence} on that the neighbor is not known to have. */
         long firstUnknown(long sequence) {
             Available range = announced;
             long first = Math.max(sequence, low + 1);
@@ -221,9 +221,9 @@ final class PublisherLog {
         return top;
     }
 
-    // ---- neighbours
+    // ---- neighbors
 
-    /** The link to a neighbour, created on first use. */
+    /** Returns the link to a neighbor, created on first use. */
     Link link(Address neighbor) {
         Link known = linkOrNull(neighbor);
         if (known != null) return known;
@@ -264,7 +264,7 @@ final class PublisherLog {
         parent = null;
     }
 
-    /** The first message of {@code first..last} that the peer is not known to have; {@code last + 1} if there is none. */
+    /** Returns the first message of {@code first..last} that the peer is not known to have; {@code last + 1} if there is none. */
     long firstUnknown(Address peer, long first, long last) {
         Link link = linkOrNull(peer);
         if (link != null) first = link.firstUnknown(first);

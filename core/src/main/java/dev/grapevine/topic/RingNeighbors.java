@@ -88,14 +88,14 @@ public final class RingNeighbors {
         return removed;
     }
 
-    /** The present links, at most two per ring. */
+    /** Returns the current links, at most two per ring. */
     Set<Address> addresses() {
         Set<Address> addresses = new LinkedHashSet<>();
         for (Neighbor known : nearest) if (known != null) addresses.add(known.address);
         return addresses;
     }
 
-    /** The links of all names, by index: two on each ring, with repetitions. */
+    /** Returns the links of all names, by index: two on each ring, with repetitions. */
     public static int[][] all(List<String> names) {
         int count = names.size();
         int[][] links = new int[count][2 * RINGS];
@@ -107,16 +107,16 @@ public final class RingNeighbors {
                 order[i] = (position(hashes[i], ring) ^ Long.MIN_VALUE) & -MAX_NAMES | i; // sorts as unsigned
             Arrays.sort(order);
             for (int i = 0; i < count; i++) {
-                int here = (int) order[i] & MAX_NAMES - 1;
+                int position = (int) order[i] & MAX_NAMES - 1;
                 int next = (int) order[(i + 1) % count] & MAX_NAMES - 1;
-                links[here][2 * ring] = next;
-                links[next][2 * ring + 1] = here;
+                links[position][2 * ring] = next;
+                links[next][2 * ring + 1] = position;
             }
         }
         return links;
     }
 
-    /** The children of {@code self} in the tree of shortest paths from {@code origin}; equal links give equal trees. */
+    /** Returns the children of {@code self} in the tree of shortest paths from {@code origin}; equal links give equal trees. */
     static List<Integer> children(int[][] links, int origin, int self) {
         List<Integer> children = new ArrayList<>();
         int[] queue = new int[links.length];

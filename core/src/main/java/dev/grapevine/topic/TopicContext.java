@@ -59,7 +59,7 @@ final class TopicContext {
     long generation; // of the messages that this node publishes from now on
     int liveMembers = 1;
     long evictedBeforeNanos = Long.MIN_VALUE / 2; // logs idle since before then may have been evicted
-    long joinedNanos = Long.MAX_VALUE; // when this node got its first neighbour
+    long joinedNanos = Long.MAX_VALUE; // when this node got its first neighbor
     long outboxNanos = Long.MAX_VALUE; // when the next batch may be sent
     List<Effect<TopicMessage>> effects = List.of();
 

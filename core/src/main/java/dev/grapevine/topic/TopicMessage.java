@@ -22,13 +22,13 @@ public sealed interface TopicMessage extends Encodable {
     /** Maximum inline payload. Larger payloads are fetched separately in chunks. */
     int MAX_BYTES = 1 << 20;
 
-    /** Most entries in a list. */
+    /** Maximum number of entries in a list. */
     int MAX_ENTRIES = 4096;
 
     /** Maximum number of selective acks in one entry. */
     int MAX_SELECTIVE_ACKS = 256;
 
-    /** Most hashes in a comparison. */
+    /** Maximum number of hashes in a comparison. */
     int MAX_HASHES = 256;
 
     /**
@@ -56,14 +56,14 @@ public sealed interface TopicMessage extends Encodable {
         public Payload visitBody(Fields f) {
             int flags = f.u8((requested ? 1 : 0) | (content == null ? 0 : 2) | (publisher == null ? 4 : 0), 0, 7);
             PublisherId from = publisher == null || (flags & 4) != 0 ? null : publisher.visitFields(f);
-            long passedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
-            long passedSequence = f.varint(sequence, 1, MAX_SEQUENCE);
-            int passedHops = f.varint(hops, 0, MAX_HOPS);
+            long visitedKey = from == null ? f.i64(key) : f.isReading() ? from.key() : key;
+            long visitedSequence = f.varint(sequence, 1, MAX_SEQUENCE);
+            int visitedHops = f.varint(hops, 0, MAX_HOPS);
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
             ContentId large = (flags & 2) == 0 ? null : (content == null ? ContentId.NONE : content).visitFields(f);
             byte[] small = large == null ? f.bytes(bytes, MAX_BYTES) : bytes;
             return f.isReading()
-                    ? new Payload(passedKey, from, passedSequence, passedHops, age, (flags & 1) != 0, small, large)
+                    ? new Payload(visitedKey, from, visitedSequence, visitedHops, age, (flags & 1) != 0, small, large)
                     : this;
         }
     }
@@ -87,9 +87,9 @@ public sealed interface TopicMessage extends Encodable {
         public Available visitFields(Fields f) {
             long key = f.i64(publisher);
             long last = f.varint(sequence, 1, MAX_SEQUENCE);
-            int passedHops = f.varint(2 * hops + (before > 0 ? 1 : 0), 0, 2 * MAX_HOPS + 1);
-            int more = passedHops % 2 == 0 ? 0 : f.varint(before, 0, (int) Math.min(MAX_ENTRIES, last - 1));
-            return f.isReading() ? new Available(key, last, passedHops / 2, more) : this;
+            int visitedHops = f.varint(2 * hops + (before > 0 ? 1 : 0), 0, 2 * MAX_HOPS + 1);
+            int more = visitedHops % 2 == 0 ? 0 : f.varint(before, 0, (int) Math.min(MAX_ENTRIES, last - 1));
+            return f.isReading() ? new Available(key, last, visitedHops / 2, more) : this;
         }
     }
 
@@ -105,12 +105,12 @@ public sealed interface TopicMessage extends Encodable {
     record Announce(Urgency urgency, List<Available> available) implements TopicMessage {
         @Override
         public Announce visitBody(Fields f) {
-            Urgency passed = f.enumValue(urgency, Examples.URGENCIES);
+            Urgency visited = f.enumValue(urgency, Examples.URGENCIES);
             List<Available> all = f.list(available, MAX_ENTRIES, 10, new Available(0, 1, 0));
             long count = 0; // a few bytes can announce many messages
             for (Available range : all) count += 1L + range.before();
             f.check(count <= MAX_ENTRIES);
-            return new Announce(passed, all);
+            return new Announce(visited, all);
         }
     }
 
@@ -143,13 +143,13 @@ public sealed interface TopicMessage extends Encodable {
             long key = f.i64(publisher);
             long upTo = f.varint(low, 0, MAX_SEQUENCE);
             int count = f.count(selective.size(), MAX_SELECTIVE_ACKS, 1);
-            List<Long> passed = f.isReading() ? new ArrayList<>(count) : selective;
+            List<Long> visited = f.isReading() ? new ArrayList<>(count) : selective;
             long last = upTo;
             for (int i = 0; i < count; i++) {
                 last += f.varint(f.isReading() ? 1 : selective.get(i) - last, 1, MAX_SEQUENCE - last);
-                if (f.isReading()) passed.add(last);
+                if (f.isReading()) visited.add(last);
             }
-            return new Acked(key, upTo, passed);
+            return new Acked(key, upTo, visited);
         }
     }
 
@@ -170,9 +170,9 @@ public sealed interface TopicMessage extends Encodable {
         @Override
         public Compare visitBody(Fields f) {
             int age = f.varint(ageMillis, 0, Integer.MAX_VALUE);
-            List<Integer> passed = f.list(hashes, MAX_HASHES, 4, 0, (hash, fields) -> f.i32(hash));
-            f.check(Integer.bitCount(passed.size()) == 1);
-            return new Compare(age, passed);
+            List<Integer> visited = f.list(hashes, MAX_HASHES, 4, 0, (hash, fields) -> f.i32(hash));
+            f.check(Integer.bitCount(visited.size()) == 1);
+            return new Compare(age, visited);
         }
     }
 
@@ -231,7 +231,7 @@ public sealed interface TopicMessage extends Encodable {
         }
     }
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<Urgency> URGENCIES = List.of(Urgency.values());
         private static final PublisherId PUBLISHER = new PublisherId("-", "-", 0, Guarantee.BEST_EFFORT, 0);
@@ -260,7 +260,7 @@ public sealed interface TopicMessage extends Encodable {
     /**
      * Reads one message from the position of {@code from}.
      *
-     * @throws MalformedPacketException if these bytes are no message
+     * @throws MalformedPacketException if the bytes are not a valid message
      */
     static TopicMessage decode(ByteBuffer from) {
         return Examples.ALL.getFirst().visitFields(Fields.reader(from));

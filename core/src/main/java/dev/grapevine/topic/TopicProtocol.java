@@ -28,7 +28,7 @@ import java.util.List;
  * <li>Pushes are acked in batches. An unacked message is re-announced to the child, which acks or requests it. So a
  *     lost payload is retransmitted once, and a lost ack costs no payload.
  * <li>A node that sees a sequence gap requests the missing messages from its parent immediately.
- * <li>A node that gets a message by another path tells its parent immediately. Nodes do not push to peers that are
+ * <li>A node that gets a message by another path notifies its parent immediately. Nodes do not push to peers that are
  *     known to have a message.
  * <li>Anti-entropy repairs whatever else was missed and serves late joiners.
  * <li>A large message travels as a content id; see {@link LargeMessages}.

@@ -41,17 +41,17 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
         }
     }
 
-    /** Number of chunks, {@code >= 1}. */
+    /** Returns the number of chunks, {@code >= 1}. */
     public int chunks() {
         return Math.max(1, (sizeBytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
     }
 
-    /** Size of the chunk at {@code index}, bytes. */
+    /** Returns the size of the chunk at {@code index}, bytes. */
     int chunkBytes(int index) {
         return Math.min(CHUNK_BYTES, sizeBytes - index * CHUNK_BYTES);
     }
 
-    /** A copy of the chunk at {@code index} of this content's bytes. */
+    /** Returns a copy of the chunk at {@code index} of this content's bytes. */
     byte[] chunk(byte[] bytes, int index) {
         return Arrays.copyOfRange(bytes, index * CHUNK_BYTES, index * CHUNK_BYTES + chunkBytes(index));
     }
@@ -66,7 +66,7 @@ public record ContentId(int sizeBytes, long first, long second, long third, long
         return new ContentId(size, f.i64(first), f.i64(second), f.i64(third), f.i64(fourth));
     }
 
-    /** The size and 64 hexadecimal digits. */
+    /** Returns the size and 64 hexadecimal digits. */
     @Override
     public String toString() {
         ByteBuffer hash = ByteBuffer.allocate(HASH_BYTES);

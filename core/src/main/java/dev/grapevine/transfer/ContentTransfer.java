@@ -43,7 +43,7 @@ public final class ContentTransfer {
 
     /** What this class needs from its owner. */
     public interface Owner {
-        /** The content; null if this node lacks it. */
+        /** Returns the content; null if this node lacks it. */
         @Nullable
         Content content(ContentId id);
 
@@ -90,12 +90,12 @@ public final class ContentTransfer {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /** The next effect for the owner; null if there is none. */
+    /** Returns the next effect for the owner; null if there is none. */
     public @Nullable Effect poll() {
         return effects.pollFirst();
     }
 
-    /** When {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
+    /** Returns when {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
         return timers.nextDeadlineNanos();
     }
@@ -120,7 +120,7 @@ public final class ContentTransfer {
         return true;
     }
 
-    /** Whether this node is fetching the content. */
+    /** Returns whether this node is fetching the content. */
     public boolean isFetching(ContentId id) {
         return fetches.containsKey(id);
     }
@@ -207,11 +207,11 @@ public final class ContentTransfer {
 
     private void request(Fetch fetch, Address holder) {
         timers.set(fetch.id, nowNanos + timeoutNanos);
-        int room = fetch.window - fetch.outstanding();
+        int available = fetch.window - fetch.outstanding();
         int first = fetch.requested.nextClearBit(0);
-        if (room <= 0 || room < fetch.window / 2 && fetch.window == WINDOW || first >= fetch.id.chunks()) return;
+        if (available <= 0 || available < fetch.window / 2 && fetch.window == WINDOW || first >= fetch.id.chunks()) return;
         int next = fetch.requested.nextSetBit(first);
-        int end = Math.min(first + room, next < 0 ? fetch.id.chunks() : next);
+        int end = Math.min(first + available, next < 0 ? fetch.id.chunks() : next);
         fetch.requested.set(first, end);
         effects.add(new Effect.Send(holder, new Request(fetch.id, first, end - first, fetch.needsHashes())));
     }
@@ -306,7 +306,7 @@ public final class ContentTransfer {
         }
     }
 
-    /** Whether peers wait for chunks, so that {@link #serve} may have something to send. */
+    /** Returns whether peers wait for chunks, so that {@link #serve} may have something to send. */
     public boolean hasUploads() {
         return !uploads.isEmpty();
     }

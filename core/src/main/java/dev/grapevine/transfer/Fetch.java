@@ -47,7 +47,7 @@ final class Fetch {
         requested.or(received);
     }
 
-    /** Number of requested chunks that are missing. */
+    /** Returns the number of requested chunks that are missing. */
     int outstanding() {
         return requested.cardinality() - received.cardinality();
     }
@@ -78,7 +78,7 @@ final class Fetch {
         return received.get(index) ? id.chunk(bytes, index) : null;
     }
 
-    /** The content; null until it is complete. */
+    /** Returns the content; null until it is complete. */
     @Nullable
     Content content() {
         return hashes == null || received.cardinality() < id.chunks() ? null : new Content(id, bytes, hashes);

@@ -21,7 +21,7 @@ public sealed interface TransferMessage extends Encodable {
     /** The sender neither has the content nor fetches it. */
     record Absent(ContentId id) implements TransferMessage {}
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<TransferMessage> ALL = List.of(
                 new Request(ContentId.NONE, 0, 0, false),
@@ -30,7 +30,7 @@ public sealed interface TransferMessage extends Encodable {
                 new Absent(ContentId.NONE));
     }
 
-    /** The id of the content. */
+    /** Returns the id of the content. */
     ContentId id();
 
     @Override

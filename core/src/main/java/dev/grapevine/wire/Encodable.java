@@ -7,7 +7,7 @@ public interface Encodable {
     /** Visits this message's fields in wire order. Returns the decoded message when reading, otherwise an equal one. */
     Encodable visitFields(Fields f);
 
-    /** The exact number of bytes that {@link #encode} writes. */
+    /** Returns the exact number of bytes that {@link #encode} writes. */
     default int sizeBytes() {
         return Fields.sizer().sizeOf(this);
     }

@@ -105,7 +105,7 @@ public final class Envelope {
         return keys != null;
     }
 
-    /** The secret of this process. */
+    /** Returns the secret of this process. */
     public ProcessSecret secret() {
         return secret;
     }
@@ -126,7 +126,7 @@ public final class Envelope {
         return keys == null ? -1 : keys.commonId(others);
     }
 
-    /** Bytes that the envelope adds to a body. */
+    /** Returns the bytes that the envelope adds to a body. */
     public int overheadBytes() {
         return keys == null ? PLAINTEXT_OVERHEAD_BYTES : ENCRYPTED_OVERHEAD_BYTES;
     }
@@ -147,7 +147,7 @@ public final class Envelope {
         counter = 0;
     }
 
-    /** This node's present salt, 48 bits. */
+    /** Returns this node's current salt, 48 bits. */
     public long salt() {
         return salt;
     }
@@ -233,7 +233,7 @@ public final class Envelope {
         return (packet.get(packet.position()) & 3) == binding.ordinal();
     }
 
-    /** Whether the body begins with an {@link Handshake}. */
+    /** Returns whether the body begins with an {@link Handshake}. */
     public boolean hasHandshake(ByteBuffer packet) {
         return (packet.get(packet.position()) & HANDSHAKE_FLAG) != 0;
     }

@@ -87,7 +87,7 @@ public abstract sealed class Fields {
         else out(0).clear();
     }
 
-    /** The number of bytes so far. */
+    /** Returns the number of bytes so far. */
     public int position() {
         return out(0).position();
     }
@@ -104,7 +104,7 @@ public abstract sealed class Fields {
     }
 
     /** Returns the output buffer, grown if necessary and possible to hold {@code more} bytes. */
-    ByteBuffer out(int more) {
+    ByteBuffer out(int neededBytes) {
         throw new IllegalStateException("not a writer");
     }
 
@@ -170,9 +170,9 @@ public abstract sealed class Fields {
 
     /** Visits a double whose magnitude is at most {@code maxMagnitude}. */
     public double f64(double value, double maxMagnitude) {
-        double passed = Double.longBitsToDouble(i64(Double.doubleToLongBits(value)));
-        check(Math.abs(passed) <= maxMagnitude);
-        return passed;
+        double visited = Double.longBitsToDouble(i64(Double.doubleToLongBits(value)));
+        check(Math.abs(visited) <= maxMagnitude);
+        return visited;
     }
 
     /** Visits a varint. */
@@ -219,9 +219,9 @@ public abstract sealed class Fields {
 
     /** Visits an address that can be sent to: neither a wildcard nor port 0. */
     public Address reachable(Address value) {
-        Address passed = address(value);
-        check(passed.port() != 0 && !passed.isWildcard());
-        return passed;
+        Address visited = address(value);
+        check(visited.port() != 0 && !visited.isWildcard());
+        return visited;
     }
 
     // ---- collections
@@ -236,25 +236,25 @@ public abstract sealed class Fields {
     /** Visits {@code count} ints of four bytes each. */
     public int[] ints(int[] values, int count) {
         require(4L * count);
-        int[] passed = !isReading() ? values : new int[count];
-        for (int i = 0; i < count; i++) passed[i] = i32(passed[i]);
-        return passed;
+        int[] visited = !isReading() ? values : new int[count];
+        for (int i = 0; i < count; i++) visited[i] = i32(visited[i]);
+        return visited;
     }
 
     /** Visits a count-prefixed array of 48-bit ids. */
     public long[] ids(long[] values, int max) {
         int count = count(values.length, max, 6);
-        long[] passed = !isReading() ? values : new long[count];
-        for (int i = 0; i < count; i++) passed[i] = u48(passed[i]);
-        return passed;
+        long[] visited = !isReading() ? values : new long[count];
+        for (int i = 0; i < count; i++) visited[i] = u48(visited[i]);
+        return visited;
     }
 
     /** Visits a count-prefixed array of longs. */
     public long[] longs(long[] values, int max) {
         int count = count(values.length, max, 8);
-        long[] passed = !isReading() ? values : new long[count];
-        for (int i = 0; i < count; i++) passed[i] = i64(passed[i]);
-        return passed;
+        long[] visited = !isReading() ? values : new long[count];
+        for (int i = 0; i < count; i++) visited[i] = i64(visited[i]);
+        return visited;
     }
 
     /** Visits a value that is encoded in full the first time and as a back-reference after that. */
@@ -277,21 +277,21 @@ public abstract sealed class Fields {
 
     /** Visits a list whose length is not known in advance: each element is preceded by a flag. */
     public <T> List<T> terminatedList(List<T> values, T prototype, UnaryOperator<T> element) {
-        List<T> passed = new ArrayList<>();
-        while (flag(passed.size() < values.size()))
-            passed.add(element.apply(!isReading() ? values.get(passed.size()) : prototype));
-        return passed;
+        List<T> visited = new ArrayList<>();
+        while (flag(visited.size() < values.size()))
+            visited.add(element.apply(!isReading() ? values.get(visited.size()) : prototype));
+        return visited;
     }
 
     /** Visits a count-prefixed list. When reading, {@code element} is called with {@code prototype}. */
     public <T> List<T> list(List<T> values, int max, int minBytes, T prototype, BiFunction<T, Fields, T> element) {
         int count = count(values.size(), max, minBytes);
-        List<T> passed = !isReading() ? values : new ArrayList<>(count);
+        List<T> visited = !isReading() ? values : new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             T next = element.apply(!isReading() ? values.get(i) : prototype, this);
-            if (isReading()) passed.add(next);
+            if (isReading()) visited.add(next);
         }
-        return passed;
+        return visited;
     }
 
     /** Visits a count-prefixed list of {@link Encodable} values; {@code prototype} decodes them. */
@@ -310,14 +310,14 @@ public abstract sealed class Fields {
     /** Visits a delta-encoded list: each element depends on its predecessor, and the first on {@code prototype}. */
     public <T> List<T> deltaList(List<T> values, int max, int minBytes, T prototype, BinaryOperator<T> element) {
         int count = count(values.size(), max, minBytes);
-        List<T> passed = !isReading() ? values : new ArrayList<>(count);
+        List<T> visited = !isReading() ? values : new ArrayList<>(count);
         T previous = prototype;
         for (int i = 0; i < count; i++) {
             T next = element.apply(!isReading() ? values.get(i) : prototype, previous);
-            if (isReading()) passed.add(next);
+            if (isReading()) visited.add(next);
             previous = !isReading() ? values.get(i) : next;
         }
-        return passed;
+        return visited;
     }
 
     /** Visits a string map in ascending key order, which makes the encoding canonical. Keys must not be empty. */
@@ -469,11 +469,11 @@ public abstract sealed class Fields {
         }
 
         @Override
-        ByteBuffer out(int more) {
+        ByteBuffer out(int neededBytes) {
             ByteBuffer out = to;
             if (out == null) throw new IllegalStateException("not a writer");
-            if (grows && out.remaining() < more) {
-                int size = Math.max(out.capacity() * 2, out.position() + more);
+            if (grows && out.remaining() < neededBytes) {
+                int size = Math.max(out.capacity() * 2, out.position() + neededBytes);
                 to = out = ByteBuffer.allocate(size).put(out.flip());
             }
             return out;

@@ -17,7 +17,7 @@ public final class KeyRing {
     /** Bytes of a key: AES-256. */
     public static final int KEY_BYTES = 32;
 
-    /** Most keys in a ring. */
+    /** Maximum number of keys in a ring. */
     public static final int MAX_KEYS = 8;
 
     /** A key with its id on the wire, the first byte of its SHA-256. Two keys may share an id. */
@@ -64,7 +64,7 @@ public final class KeyRing {
         return new KeyRing(remaining);
     }
 
-    /** Number of keys, {@code 1..MAX_KEYS}. */
+    /** Returns the number of keys, {@code 1..MAX_KEYS}. */
     public int size() {
         return keys.size();
     }

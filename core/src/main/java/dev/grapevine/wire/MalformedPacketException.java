@@ -46,12 +46,12 @@ public final class MalformedPacketException extends RuntimeException {
         this.offset = offset;
     }
 
-    /** Why the packet is bad. */
+    /** Returns why the packet was rejected. */
     public Reason reason() {
         return reason;
     }
 
-    /** Offset of the bad bytes, from the start of the decoded buffer. */
+    /** Returns the offset of the bad bytes, from the start of the decoded buffer. */
     public int offset() {
         return offset;
     }

@@ -79,7 +79,7 @@ public final class ReplayWindow {
         Objects.requireNonNull(senders.get(salt)).freshNanos = nowNanos;
     }
 
-    /** Number of senders in the table. */
+    /** Returns the number of senders in the table. */
     public int senders() {
         return senders.size();
     }

@@ -18,7 +18,7 @@ public final class Wire {
 
     private Wire() {}
 
-    /** Bytes that {@link #putVarint} writes, 1 to 10. */
+    /** Returns the bytes that {@link #putVarint} writes, 1 to 10. */
     public static int varintSize(long value) {
         return value == 0 ? 1 : (70 - Long.numberOfLeadingZeros(value)) / 7;
     }
@@ -82,7 +82,7 @@ public final class Wire {
         if (from.remaining() < bytes) throw new MalformedPacketException(Reason.TRUNCATED, from.limit());
     }
 
-    /** Bytes that {@link #putString} writes. */
+    /** Returns the bytes that {@link #putString} writes. */
     public static int stringSize(String text) {
         int bytes = utf8Size(text);
         return varintSize(bytes) + bytes;
@@ -154,7 +154,7 @@ public final class Wire {
         return bytes;
     }
 
-    /** Bytes that {@link #putAddress} writes: 7 for IPv4, 19 for IPv6. */
+    /** Returns the bytes that {@link #putAddress} writes: 7 for IPv4, 19 for IPv6. */
     public static int addressSize(Address address) {
         return address.v6() ? 19 : 7;
     }

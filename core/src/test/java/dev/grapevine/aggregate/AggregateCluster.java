@@ -30,7 +30,7 @@ final class AggregateCluster {
         net.submit(node, new AggregateCommand.Contribute(NAME, value)).result();
     }
 
-    /** The last result of each node that is up. */
+    /** Returns the last result of each node that is up. */
     Map<Integer, AggregateResult> results() {
         Map<Integer, AggregateResult> results = new LinkedHashMap<>();
         for (Published published : net.events())
@@ -39,7 +39,7 @@ final class AggregateCluster {
         return results;
     }
 
-    /** The root mean square error of the nodes' estimates. */
+    /** Returns the root mean square error of the nodes' estimates. */
     double error(double expected, ToDoubleFunction<AggregateResult> estimate) {
         double squares = 0;
         for (int i = 0; i < net.size(); i++) {

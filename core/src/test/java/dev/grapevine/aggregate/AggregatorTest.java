@@ -184,7 +184,7 @@ class AggregatorTest {
     }
 
     @Test
-    void badNamesAndValuesAreRefused() {
+    void badNamesAndValuesAreRejected() {
         ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, 1).net;
         net.add();

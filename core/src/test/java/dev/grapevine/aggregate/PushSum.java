@@ -35,7 +35,7 @@ public final class PushSum {
         weight += half.weight();
     }
 
-    /** This node's estimate of the mean. */
+    /** Returns this node's estimate of the mean. */
     public double estimate() {
         return sum / weight;
     }

@@ -66,7 +66,7 @@ class AddressTest {
     }
 
     @Test
-    void anAddressOutOfRangeIsRefused() {
+    void anAddressOutOfRangeIsRejected() {
         assertThatThrownBy(() -> Address.ipv4(1, 65536)).hasMessageContaining("65536");
         assertThatThrownBy(() -> Address.of(new byte[5], 1)).hasMessageContaining("5 bytes");
         assertThatThrownBy(() -> new Address(1, 1, 1, false)).isInstanceOf(IllegalArgumentException.class);
@@ -84,7 +84,7 @@ class AddressTest {
     }
 
     @Test
-    void loopbackAndWildcardAreRecognised() {
+    void loopbackAndWildcardAreRecognized() {
         assertThat(Address.ipv4(0x7F010203, 1).isLoopback()).isTrue();
         assertThat(new Address(0, 1, 1, true).isLoopback()).isTrue();
         assertThat(Address.ipv4(0x80000001, 1).isLoopback()).isFalse();

@@ -436,7 +436,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return reply;
     }
 
-    /** All events that nodes published, in order. */
+    /** Returns all events that nodes published, in order. */
     public List<Published> events() {
         return events;
     }
@@ -602,7 +602,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     // ---- accessors
 
-    /** The machine of a node. */
+    /** Returns the machine of a node. */
     public P node(int node) {
         return nodes.get(node).machine;
     }
@@ -612,7 +612,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return nodes.get(node);
     }
 
-    /** Number of nodes that were ever added. */
+    /** Returns the number of nodes that were ever added. */
     public int size() {
         return nodes.size();
     }
@@ -621,12 +621,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return nodes.get(node).up;
     }
 
-    /** The address of a node. */
+    /** Returns the address of a node. */
     public Address address(int node) {
         return nodes.get(node).self.address();
     }
 
-    /** The index of the node with that address; at least {@link #size} if there is none. */
+    /** Returns the index of the node with that address; at least {@link #size} if there is none. */
     public int index(Address address) {
         return (int) address.low() - 0x0A00_0000;
     }
@@ -640,12 +640,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return messages;
     }
 
-    /** Bytes of these messages. */
+    /** Returns the bytes of these messages. */
     public long bytes() {
         return bytes;
     }
 
-    /** A random generator for the test's own decisions. */
+    /** Returns a random generator for the test's own decisions. */
     public RandomGenerator random() {
         return random;
     }

@@ -28,9 +28,9 @@ class WallClockTest {
 
     @ParameterizedTest
     @CsvSource({"-1, true", "0, false", "10000, false", "10001, true"})
-    void aReadingFarFromTheLastOneIsADiscontinuity(long passedMillis, boolean expected) {
+    void aReadingFarFromTheLastOneIsADiscontinuity(long elapsedMillis, boolean expected) {
         WallClock clock = new WallClock();
         clock.update(START_MILLIS, 0);
-        assertThat(clock.isDiscontinuity(START_MILLIS + passedMillis)).isEqualTo(expected);
+        assertThat(clock.isDiscontinuity(START_MILLIS + elapsedMillis)).isEqualTo(expected);
     }
 }

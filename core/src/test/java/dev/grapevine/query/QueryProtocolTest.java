@@ -141,7 +141,7 @@ class QueryProtocolTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2})
-    void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
+    void hostileBytesAreRejectedOrFormAValidMessage(long seed) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
         var query = new QueryMessage.Request(9, "a", "r", "load", 3000, Map.of("k", "v", "j", "w"), new byte[5]);

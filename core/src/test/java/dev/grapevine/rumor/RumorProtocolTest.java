@@ -33,13 +33,13 @@ class RumorProtocolTest {
 
     // ---- one node, one input, the exact effects
 
-    private final RumorNet three = new RumorNet(3, RumorNet.quiet(), 7);
-    private final Address b = three.net.address(1);
-    private final Address c = three.net.address(2);
+    private final RumorNet threeNodes = new RumorNet(3, RumorNet.quiet(), 7);
+    private final Address b = threeNodes.net.address(1);
+    private final Address c = threeNodes.net.address(2);
 
     private List<Effect<RumorMessage>> handle(Input<RumorMessage, PublishRumor> input) {
         List<Effect<RumorMessage>> effects = new ArrayList<>();
-        three.net.node(0).handle(input, three.net.context(0), effects);
+        threeNodes.net.node(0).handle(input, threeNodes.net.context(0), effects);
         return effects;
     }
 
@@ -65,12 +65,12 @@ class RumorProtocolTest {
 
     @Test
     void aRumorIsPublishedOnceWithItsSenderItsHopsAndTheTime() {
-        three.net.run(42);
+        threeNodes.net.run(42);
         Payload payload = payload(1, 0, 3);
         assertThat(receive(b, new Payloads(List.of(payload))))
                 .containsExactly(new Effect.Publish<>(new Rumor("25#1", payload.payload(), "x", b, 6, 42)));
         assertThat(receive(c, new Payloads(List.of(payload)))).isEmpty();
-        assertThat(three.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
+        assertThat(threeNodes.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
     }
 
     @Test
@@ -81,14 +81,14 @@ class RumorProtocolTest {
         assertThat(receive(b, digest(false, true, false, ranges(1, 5)))).containsExactly(send(b, request));
         assertThat(receive(c, digest(false, true, false, ranges(1, 5)))).isEmpty();
         assertThat(receive(c, digest(false, true, false, ranges(3, 3)))).isEmpty();
-        three.runRounds(2);
+        threeNodes.runRounds(2);
         assertThat(receive(c, digest(false, true, false, ranges(1, 5)))).containsExactly(send(c, request));
     }
 
     @Test
     void aRequestReturnsTheStoredRumorsWithTheirAge() {
         receive(b, new Payloads(List.of(payload(1, 1_000, 3), payload(2, 1_000, 3))));
-        three.net.run(5_000_000_000L);
+        threeNodes.net.run(5_000_000_000L);
         Effect<RumorMessage> response = receive(c, new Request(ranges(2, 900))).getFirst();
         assertThat(response)
                 .isInstanceOfSatisfying(
@@ -118,20 +118,20 @@ class RumorProtocolTest {
         assertThat(receive(c, digest(true, false, false, ranges(1, 2)))).isEmpty();
         assertThat(receive(c, new Digest(true, false, true, SOURCE + 1, Long.MAX_VALUE, List.of())))
                 .isEmpty();
-        three.runRounds(100);
+        threeNodes.runRounds(100);
         assertThat(receive(c, digest(true, false, false, List.of()))).isEmpty();
         assertThat(receive(c, digest(true, false, true, List.of())))
                 .containsExactly(send(c, digest(false, true, false, ranges(1, 2))));
     }
 
     @Test
-    void aLargeRumorGoesByStreamAndATooLargeOneIsRefusedWithTheLimit() {
+    void aLargeRumorGoesByStreamAndATooLargeOneIsRejectedWithTheLimit() {
         receive(b, new Payloads(List.of(payload(1, 0, 5_000))));
         assertThat(receive(c, new Request(ranges(1, 1))))
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
-        assertThat(three.net
+        assertThat(threeNodes.net
                         .submit(0, new PublishRumor(new byte[(1 << 20) + 1]))
                         .rejection())
                 .isEqualTo("rumor payload is 1048577 bytes, the limit is 1048576 bytes");
@@ -139,23 +139,23 @@ class RumorProtocolTest {
 
     @Test
     void aNodeInANewGenerationIsANewSource() {
-        Object before = three.net.submit(0, new PublishRumor(new byte[1])).result();
-        Member self = three.net.context(0).self();
+        Object before = threeNodes.net.submit(0, new PublishRumor(new byte[1])).result();
+        Member self = threeNodes.net.context(0).self();
         handle(new Input.MembershipChanged<>(new MembershipEvent.SelfChanged(self, self)));
-        Object after = three.net.submit(0, new PublishRumor(new byte[1])).result();
+        Object after = threeNodes.net.submit(0, new PublishRumor(new byte[1])).result();
         assertThat(after.toString()).endsWith("#1").isNotEqualTo(before);
     }
 
     @Test
     void aFullBufferRejectsRumorsUntilTheOldestHaveSpread() {
         PublishRumor large = new PublishRumor(new byte[1 << 20]);
-        for (int i = 0; i < 63; i++) three.net.submit(0, large).result();
-        assertThat(three.net.submit(0, large).rejection()).contains("are still spreading");
-        three.runRounds(200);
-        three.net.submit(0, large).result();
-        three.runRounds(200);
-        assertThat(three.receivedTwice).isEmpty();
-        assertThat(three.deliveries).isEqualTo(2 * 64);
+        for (int i = 0; i < 63; i++) threeNodes.net.submit(0, large).result();
+        assertThat(threeNodes.net.submit(0, large).rejection()).contains("are still spreading");
+        threeNodes.runRounds(200);
+        threeNodes.net.submit(0, large).result();
+        threeNodes.runRounds(200);
+        assertThat(threeNodes.receivedTwice).isEmpty();
+        assertThat(threeNodes.deliveries).isEqualTo(2 * 64);
     }
 
     @Test
@@ -163,7 +163,7 @@ class RumorProtocolTest {
         receive(b, new Payloads(List.of(payload(1, 0, 3))));
         int compared = 0;
         for (int period = 0; period < 1024; period++) {
-            three.runRounds(1);
+            threeNodes.runRounds(1);
             List<Effect<RumorMessage>> effects = handle(new Input.DigestMismatch<>(c));
             if (!effects.isEmpty())
                 assertThat(effects).containsExactly(send(c, digest(true, true, true, ranges(1, 1))));
@@ -176,13 +176,13 @@ class RumorProtocolTest {
     void manySourcesAreComparedInDatagramsThatCoverThemAll() {
         for (int source = 1; source <= 500; source++)
             receive(b, new Payloads(List.of(new Payload(source * 1_000_003L, 1, 0, 0, "x", new byte[1]))));
-        three.runRounds(100);
+        threeNodes.runRounds(100);
         long low = Long.MIN_VALUE;
         int sources = 0;
         for (Effect<RumorMessage> effect : handle(new Input.DigestMismatch<>(b))) {
             Digest digest = (Digest) ((Effect.Send<RumorMessage>) effect).message();
             assertThat(digest.sizeBytes())
-                    .isLessThanOrEqualTo(three.net.context(0).maxDatagramBytes());
+                    .isLessThanOrEqualTo(threeNodes.net.context(0).maxDatagramBytes());
             assertThat(digest.low()).isEqualTo(low);
             low = digest.high() + 1;
             sources += digest.sources().size();

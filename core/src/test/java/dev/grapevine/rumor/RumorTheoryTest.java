@@ -26,7 +26,7 @@ class RumorTheoryTest {
         return TestRuns.size(nightlyRuns / 2, nightlyRuns);
     }
 
-    /** A net without delays in which no node stops offering a rumor. */
+    /** Returns a net without delays in which no node stops offering a rumor. */
     private static RumorNet net(int n, GossipMode mode, int fanout, boolean synchronous, long seed) {
         RumorSettings settings = RumorNet.settings(mode, fanout, true);
         RumorNet net = new RumorNet(
@@ -39,7 +39,7 @@ class RumorTheoryTest {
         return net;
     }
 
-    /** Number of periods until all nodes know a rumor. */
+    /** Returns the number of periods until all nodes know a rumor. */
     private static double periods(RumorNet net, int n) {
         long start = net.net.nowNanos();
         net.gossip(0, 20);

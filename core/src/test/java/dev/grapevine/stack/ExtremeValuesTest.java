@@ -185,7 +185,7 @@ class ExtremeValuesTest {
         }
     }
 
-    /** The record classes that make up a message. */
+    /** Returns the record classes that make up a message. */
     private static String shape(Object value) {
         if (value instanceof List<?> list) return list.isEmpty() ? "" : shape(list.getFirst());
         if (!(value instanceof Record)) return "";
@@ -234,7 +234,7 @@ class ExtremeValuesTest {
         }
     }
 
-    /** A value of each kind that a component can have. */
+    /** Returns a value of each kind that a component can have. */
     private static List<Object> kinds(Type type, String name, Map<String, Object> parts) {
         if (type instanceof ParameterizedType list)
             return List.of(

@@ -52,7 +52,7 @@ class HostileBytesTest {
         effects.clear();
     }
 
-    /** A node that knows some members from received packets. */
+    /** Returns a node that knows some members from received packets. */
     private NodeMachine nodeWithMembers(@Nullable KeyRing keys) {
         NodeMachine node = node(0, keys);
         handle(node, new Input.Tick());
@@ -165,7 +165,7 @@ class HostileBytesTest {
             assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
     }
 
-    /** The checksum is right, so the node decodes the messages: random bodies and damaged messages. */
+    /** The checksum is right, so the node decodes the messages: random bodies and mutated messages. */
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {4, 5})
     void noMessageOfAMemberThrows(long seed) {
@@ -198,16 +198,16 @@ class HostileBytesTest {
     @Test
     void oneMalformedMessageInvalidatesItsWholePacket() {
         NodeMachine node = nodeWithMembers(null);
-        byte[] two = packet(null, 1, new Message.MemberRecord(member(99)), new Message.Nack(1));
+        byte[] twoMessages = packet(null, 1, new Message.MemberRecord(member(99)), new Message.Nack(1));
         Envelope envelope = new Envelope("c", null, 1);
         ByteBuffer truncated = ByteBuffer.allocate(100);
         envelope.beginPacket(truncated);
-        truncated.put(two, Envelope.PLAINTEXT_OVERHEAD_BYTES, two.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
+        truncated.put(twoMessages, Envelope.PLAINTEXT_OVERHEAD_BYTES, twoMessages.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
         envelope.finishPacket(truncated, 0);
         handle(node, new Input.Datagram(address(1), truncated.flip()));
         assertThat(node.badPackets(Reason.TRUNCATED)).isOne();
         assertThat(node.membership().members()).doesNotContain(member(99));
-        handle(node, datagram(two));
+        handle(node, datagram(twoMessages));
         assertThat(node.membership().members()).contains(member(99));
     }
 
@@ -273,13 +273,13 @@ class HostileBytesTest {
     void incompletePacketsCannotExhaustMemory() {
         NodeMachine node = nodeWithMembers(null);
         ByteBuffer announced = ByteBuffer.allocate(1 << 20).putInt(0, 16 << 20);
-        ByteBuffer more = ByteBuffer.allocate(1 << 20);
+        ByteBuffer chunk = ByteBuffer.allocate(1 << 20);
         int closed = 0;
         for (long stream = -1; stream >= -64; stream--) {
             handle(node, new Input.StreamAccepted(stream, address(7)));
             handle(node, new Input.StreamBytes(stream, frame(packet(null, 1)))); // authenticates the stream
             for (int i = 0; i < 8; i++) {
-                node.handle(new Input.StreamBytes(stream, (i == 0 ? announced : more).duplicate()), 2, effects);
+                node.handle(new Input.StreamBytes(stream, (i == 0 ? announced : chunk).duplicate()), 2, effects);
                 closed += effects.list().size();
                 effects.clear();
             }

@@ -113,7 +113,7 @@ class PartialViewTest {
     }
 
     @Test
-    void aNodeWithoutNeighboursTriesEverySender() {
+    void aNodeWithoutNeighborsTriesEverySender() {
         assertThat(receive(2, new Message.Ping(1, 0, 0))).contains(new HyParView.Message.Neighbor(true));
     }
 
@@ -125,7 +125,7 @@ class PartialViewTest {
     }
 
     @Test
-    void anotherProcessAtANeighboursAddressIsNotThatNeighbour() {
+    void anotherProcessAtANeighborsAddressIsNotThatNeighbor() {
         receive(2, new Message.Join(member(2), address(1)));
         Member successor = new Member("successor", 9, 0, Status.ALIVE, address(2), Tags.NONE, 1, 1);
         receive(2, new Message.MemberRecord(successor));
@@ -136,7 +136,7 @@ class PartialViewTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
+    void hostileBytesAreRejectedOrFormAValidMessage(long seed) {
         RandomGenerator random = random(Long.getLong("grapevine.seed", seed));
         int runs = TestRuns.size(10_000, 50_000);
         int valid = 0;
@@ -147,10 +147,10 @@ class PartialViewTest {
             if (random.nextInt(4) == 0) bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
             try {
                 Message message = Message.decode(OVERLAY, ByteBuffer.wrap(bytes), member -> member);
-                ByteBuffer again = ByteBuffer.allocate(1_000);
-                TypedMessage.of(message).put(again);
-                Wire.varint(again.flip().position(1));
-                assertThat(Message.decode(OVERLAY, again, member -> member)).isEqualTo(message);
+                ByteBuffer reencoded = ByteBuffer.allocate(1_000);
+                TypedMessage.of(message).put(reencoded);
+                Wire.varint(reencoded.flip().position(1));
+                assertThat(Message.decode(OVERLAY, reencoded, member -> member)).isEqualTo(message);
                 valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();

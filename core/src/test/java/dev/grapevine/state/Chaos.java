@@ -52,7 +52,7 @@ final class Chaos {
 
     private static VersionVector olderContext(Entry known, RandomGenerator random) {
         VersionVector seen = VersionVector.EMPTY;
-        for (Sibling each : known.siblings()) if (random.nextBoolean()) seen = seen.with(each.origin(), each.version());
+        for (Sibling sibling : known.siblings()) if (random.nextBoolean()) seen = seen.with(sibling.origin(), sibling.version());
         return seen;
     }
 

@@ -23,9 +23,9 @@ final class History {
         Dot dot = new Dot(write.origin(), write.version());
         keys.put(dot, write.key());
         if (delete) deletes.add(dot);
-        for (Sibling each : before.siblings())
+        for (Sibling sibling : before.siblings())
             replacedBy
-                    .computeIfAbsent(new Dot(each.origin(), each.version()), absent -> new HashSet<>())
+                    .computeIfAbsent(new Dot(sibling.origin(), sibling.version()), absent -> new HashSet<>())
                     .add(dot);
     }
 
@@ -54,18 +54,18 @@ final class History {
         return surviving;
     }
 
-    /** The visible entries of a store, in the same form. */
+    /** Returns the visible entries of a store, in the same form. */
     static Map<StateKey, Set<Dot>> visible(StateStore store) {
         Map<StateKey, Set<Dot>> visible = new TreeMap<>();
         store.entries().forEach((key, entry) -> {
-            for (Sibling each : entry.siblings())
-                if (!each.value().isDelete())
-                    visible.computeIfAbsent(key, absent -> new HashSet<>()).add(new Dot(each.origin(), each.version()));
+            for (Sibling sibling : entry.siblings())
+                if (!sibling.value().isDelete())
+                    visible.computeIfAbsent(key, absent -> new HashSet<>()).add(new Dot(sibling.origin(), sibling.version()));
         });
         return visible;
     }
 
-    /** Whether a store shows the update's value or a later one, or has removed it. */
+    /** Returns whether a store shows the update's value or a later one, or has removed it. */
     boolean has(StateStore store, LocalWrite write) {
         return has(store, write.key(), new Dot(write.origin(), write.version()), new HashSet<>());
     }
@@ -74,8 +74,8 @@ final class History {
         if (!visited.add(dot)) return false;
         Entry entry = store.get(key);
         if (entry != null) {
-            for (Sibling each : entry.siblings())
-                if (each.origin().equals(dot.origin()) && each.version() == dot.version()) return true;
+            for (Sibling sibling : entry.siblings())
+                if (sibling.origin().equals(dot.origin()) && sibling.version() == dot.version()) return true;
             // Replaced: the value was here and is gone.
             if (entry.context().covers(dot.origin(), dot.version())) return true;
         }
@@ -86,9 +86,9 @@ final class History {
     }
 
     private boolean showsReplacedBy(Entry entry, Dot delete) {
-        for (Sibling each : entry.siblings())
+        for (Sibling sibling : entry.siblings())
             if (replacedBy
-                    .getOrDefault(new Dot(each.origin(), each.version()), Set.of())
+                    .getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of())
                     .contains(delete)) return true;
         return false;
     }

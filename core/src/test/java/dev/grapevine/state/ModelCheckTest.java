@@ -84,7 +84,7 @@ class ModelCheckTest {
 
         private static String dots(Entry entry) {
             StringBuilder text = new StringBuilder().append(entry.context());
-            for (Sibling each : entry.siblings()) text.append(each.origin()).append(each.version());
+            for (Sibling sibling : entry.siblings()) text.append(sibling.origin()).append(sibling.version());
             return text.toString();
         }
     }
@@ -147,10 +147,10 @@ class ModelCheckTest {
             }
             for (int other = 0; other < NODES; other++) {
                 if (other == node) continue;
-                for (boolean whole : new boolean[] {true, false}) {
+                for (boolean complete : new boolean[] {true, false}) {
                     World sent = from.copy(
-                            " n" + node + (whole ? " sends everything to n" : " sends one update to n") + other);
-                    send(sent.stores[node], sent.stores[other], whole);
+                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other);
+                    send(sent.stores[node], sent.stores[other], complete);
                     steps.add(sent);
                 }
                 List<Delta> several = pack(from.stores[node], from.stores[other], 48, 1 << 20);
@@ -198,12 +198,12 @@ class ModelCheckTest {
                 ? store.put(origin(node), key(key), null, Value.of(bytes), 0)
                 : store.remove(origin(node), key(key), null);
         if (before != null)
-            for (Sibling each : before.siblings())
-                world.replaced.computeIfAbsent(each, absent -> new HashSet<>()).add(node * 1000L + version);
+            for (Sibling sibling : before.siblings())
+                world.replaced.computeIfAbsent(sibling, absent -> new HashSet<>()).add(node * 1000L + version);
         world.writes++;
     }
 
-    private static void send(StateStore from, StateStore to, boolean whole) {
+    private static void send(StateStore from, StateStore to, boolean complete) {
         for (OriginLog log : from.logs.all()) {
             OriginLog remoteLog = to.logs.get(log.origin);
             long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
@@ -211,7 +211,7 @@ class ModelCheckTest {
             reconcile(from, to);
             return;
         }
-        if (!apply(whole ? pack(from, to, 1 << 20, 1 << 20) : pack(from, to, 256, 1), to)) reconcile(from, to);
+        if (!apply(complete ? pack(from, to, 1 << 20, 1 << 20) : pack(from, to, 256, 1), to)) reconcile(from, to);
     }
 
     private static List<Delta> pack(StateStore from, StateStore to, int messageBytes, int budgetBytes) {
@@ -226,8 +226,8 @@ class ModelCheckTest {
         List<Delta> decoded = new ArrayList<>(); // in encoded form, without large values
         DeltaPacker packer = new DeltaPacker(from, messageBytes, false);
         packer.pack(backlogs, budgetBytes);
-        for (StateMessage.Encoded each : packer.packed())
-            decoded.add((Delta) StateMessage.decode(ByteBuffer.wrap(each.bytes())));
+        for (StateMessage.Encoded encoded : packer.packed())
+            decoded.add((Delta) StateMessage.decode(ByteBuffer.wrap(encoded.bytes())));
         return decoded;
     }
 
@@ -248,9 +248,9 @@ class ModelCheckTest {
     private static void reconcile(StateStore from, StateStore to) {
         VersionVector completed = from.logs.vector(Set.of(), log -> log.complete);
         TreeSet<StateKey> keys = new TreeSet<>();
-        for (StateStore each : List.of(from, to)) {
-            keys.addAll(each.entries().keySet());
-            keys.addAll(each.pending.keySet());
+        for (StateStore replica : List.of(from, to)) {
+            keys.addAll(replica.entries().keySet());
+            keys.addAll(replica.pending.keySet());
         }
         for (StateKey key : keys) to.reset(key, withoutBytes(from.known(key)), completed);
         to.finishReset(completed, from.logs.vector(Set.of(), log -> log.collected));
@@ -258,18 +258,18 @@ class ModelCheckTest {
 
     private static Entry withoutBytes(Entry entry) {
         List<Sibling> siblings = new ArrayList<>();
-        for (Sibling each : entry.siblings()) {
-            Value value = each.value();
+        for (Sibling sibling : entry.siblings()) {
+            Value value = sibling.value();
             if (value.id() != null) value = Value.absent(value.id());
-            siblings.add(new Sibling(each.origin(), each.version(), each.timestamp(), value));
+            siblings.add(new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value));
         }
         return new Entry(entry.context(), siblings);
     }
 
     private static void fetch(World world, int node) {
         for (ContentId missing : world.stores[node].largeValues.missing())
-            for (StateStore each : world.stores) {
-                Value value = each.largeValues.get(missing);
+            for (StateStore replica : world.stores) {
+                Value value = replica.largeValues.get(missing);
                 if (value != null) world.stores[node].onValueArrived(missing, value);
             }
     }
@@ -282,17 +282,17 @@ class ModelCheckTest {
     private static void check(World world) {
         for (StateStore store : world.stores) {
             for (Entry entry : store.entries().values())
-                for (Sibling each : entry.siblings())
-                    for (long by : world.replaced.getOrDefault(each, Set.of()))
+                for (Sibling sibling : entry.siblings())
+                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
                         if (store.visibleVersion(origin((int) (by / 1000))) >= by % 1000)
                             throw new AssertionError(
-                                    each.origin() + ":" + each.version() + " was resurrected:" + world.trace);
+                                    sibling.origin() + ":" + sibling.version() + " was resurrected:" + world.trace);
             for (Entry entry : store.pending.values())
-                for (Sibling each : entry.siblings())
-                    for (long by : world.replaced.getOrDefault(each, Set.of()))
+                for (Sibling sibling : entry.siblings())
+                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
                         if (store.logs.of(origin((int) (by / 1000))).complete >= by % 1000)
                             throw new AssertionError(
-                                    each.origin() + ":" + each.version() + " is known again:" + world.trace);
+                                    sibling.origin() + ":" + sibling.version() + " is known again:" + world.trace);
         }
     }
 

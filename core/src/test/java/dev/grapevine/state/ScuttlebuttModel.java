@@ -49,7 +49,7 @@ final class ScuttlebuttModel {
         }
     }
 
-    /** The paper's load: one update per second each, two from 25 s to 75 s, none from 120 s on. */
+    /** Returns the paper's load: one update per second each, two from 25 s to 75 s, none from 120 s on. */
     List<Second> run(int length) {
         List<Second> seconds = new ArrayList<>();
         for (int now = 0; now < length; now++) {
@@ -111,7 +111,7 @@ final class ScuttlebuttModel {
         return new Second(now, max, sum / Math.max(1, stale), stale / (double) (nodes * nodes));
     }
 
-    /** The mean over some seconds of the largest staleness, the mean staleness, and the stale share. */
+    /** Returns the mean over some seconds of the largest staleness, the mean staleness, and the stale share. */
     static double[] mean(List<Second> seconds, int from, int to) {
         double[] sums = new double[3];
         for (Second second : seconds.subList(from, to)) {

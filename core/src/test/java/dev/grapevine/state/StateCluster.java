@@ -293,7 +293,7 @@ final class StateCluster {
         if (known == null) return Entry.ABSENT;
         if (context == null) return known;
         List<Sibling> replaced = new ArrayList<>();
-        for (Sibling each : known.siblings()) if (context.covers(each.origin(), each.version())) replaced.add(each);
+        for (Sibling sibling : known.siblings()) if (context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
         return new Entry(known.context(), replaced);
     }
 
@@ -371,11 +371,11 @@ final class StateCluster {
 
     private void published(int node, StateEvent event) {
         if (event instanceof StateEvent.Persist(List<StorageRecord> items)) {
-            for (StorageRecord each : items) {
-                String key = HexFormat.of().formatHex(each.key());
-                storedBytes[node] += sizeBytes(each);
-                if (each.value() == null) disks[node].remove(key);
-                else disks[node].put(key, each);
+            for (StorageRecord item : items) {
+                String key = HexFormat.of().formatHex(item.key());
+                storedBytes[node] += sizeBytes(item);
+                if (item.value() == null) disks[node].remove(key);
+                else disks[node].put(key, item);
             }
             return;
         }
@@ -391,7 +391,7 @@ final class StateCluster {
 
     private void checkOrder(int node, StateEvent.Changed changed) {
         if (changed.after().equals(Entry.ABSENT)) return; // its owner's process may have ended
-        for (Sibling each : changed.after().siblings()) if (each.value().id() != null) return;
+        for (Sibling sibling : changed.after().siblings()) if (sibling.value().id() != null) return;
         String stream = node + "/" + generations[node] + " receives "
                 + changed.after().context().origin(0);
         long version = changed.after().context().version(0);

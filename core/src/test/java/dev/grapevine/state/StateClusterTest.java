@@ -68,7 +68,7 @@ class StateClusterTest {
     }
 
     @Test
-    void aWriteBeyondALimitIsRefusedWithTheLimit() {
+    void aWriteBeyondALimitIsRejectedWithTheLimit() {
         StateCluster cluster =
                 new StateCluster(2, new StateSettings(INTERVAL, 10 * SECOND, 1 << 20, 2, 1000, 10_000), 1);
         cluster.put(0, cluster.nodeStateKey(0, "a"), new byte[400]);
@@ -134,9 +134,9 @@ class StateClusterTest {
             cluster.put(1, cluster.nodeStateKey(1, "role"), utf8(value));
             cluster.put(1, shared, utf8(value));
             cluster.runFor(10 * SECOND);
-            for (StateReplica each : cluster.nodes)
+            for (StateReplica replica : cluster.nodes)
                 for (StateKey key : new StateKey[] {shared, cluster.nodeStateKey(1, "role")})
-                    assertThat(each.store().get(key).latest().value().bytes()).isEqualTo(utf8(value));
+                    assertThat(replica.store().get(key).latest().value().bytes()).isEqualTo(utf8(value));
             List<Segment> claims = new ArrayList<>();
             for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
                 claims.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
@@ -162,8 +162,8 @@ class StateClusterTest {
         assertThat(rewritten).isBetween(5, 25);
         cluster.put(1, cluster.nodeStateKey(1, "k0"), utf8("two"));
         cluster.runFor(120 * SECOND);
-        for (StateReplica each : cluster.nodes)
-            assertThat(each.store()
+        for (StateReplica replica : cluster.nodes)
+            assertThat(replica.store()
                             .get(cluster.nodeStateKey(1, "k0"))
                             .latest()
                             .value()
@@ -231,7 +231,7 @@ class StateClusterTest {
         cluster.runFor(20 * SECOND);
         assertThat(cluster.completedWaits)
                 .hasSize(2)
-                .allMatch(each -> each.progress().replicas() >= 2);
+                .allMatch(wait -> wait.progress().replicas() >= 2);
     }
 
     /** Messages may be reordered here. A node then requests the earlier update, which takes two more delays. */
@@ -272,7 +272,7 @@ class StateClusterTest {
             for (int members = -1; members <= 0; members++) cluster.await(node, cluster.updates.getLast(), members);
         }
         cluster.runFor(60 * SECOND);
-        assertThat(cluster.completedWaits).hasSize(2).allMatch(each -> each.node() == 1);
+        assertThat(cluster.completedWaits).hasSize(2).allMatch(wait -> wait.node() == 1);
         cluster.heal();
         cluster.runFor(20 * SECOND);
         assertThat(cluster.completedWaits).hasSize(4);
@@ -336,7 +336,7 @@ class StateClusterTest {
     }
 
     @Test
-    void storedStateIsRefusedOnceANodeHasOtherState() {
+    void storedStateIsRejectedOnceANodeHasOtherState() {
         StateCluster cluster = new StateCluster(1, StateCluster.settings(INTERVAL), 1);
         StateKey key = cluster.nodeStateKey(0, "key");
         cluster.put(0, key, utf8("new"));
@@ -522,10 +522,10 @@ class StateClusterTest {
             StateCluster cluster = Chaos.run(5, seed, 60);
             cluster.runFor(60 * SECOND);
             for (StateReplica node : cluster.nodes)
-                for (Map.Entry<StateKey, Entry> each : node.store().entries().entrySet())
-                    assertThat(each.getValue().isTombstone()
-                                    && node.store().hasSeen(each.getValue().context()))
-                            .as("seed %d: %s of %s", seed, each, node.nodeState)
+                for (Map.Entry<StateKey, Entry> keyed : node.store().entries().entrySet())
+                    assertThat(keyed.getValue().isTombstone()
+                                    && node.store().hasSeen(keyed.getValue().context()))
+                            .as("seed %d: %s of %s", seed, keyed, node.nodeState)
                             .isFalse();
         }
     }
@@ -557,8 +557,8 @@ class StateClusterTest {
         assertThat(last).isLessThan(first * 5 / 4);
         cluster.runFor(10 * SECOND);
         assertThat(cluster.isConverged()).isTrue();
-        for (StateReplica each : cluster.nodes)
-            for (Entry entry : each.store().entries().values())
+        for (StateReplica replica : cluster.nodes)
+            for (Entry entry : replica.store().entries().values())
                 assertThat(entry.context().size()).isLessThan(6);
     }
 }

@@ -85,7 +85,7 @@ class StateMessageTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void changedBytesAreRefusedOrFormAValidMessage(StateMessage message) {
+    void changedBytesAreRejectedOrFormAValidMessage(StateMessage message) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));
         byte[] good = StateMessage.Encoded.of(message).bytes();

@@ -64,7 +64,7 @@ class StateStoreTest {
                 Stores.snapshot(remote).completed(), Stores.snapshot(remote).collected());
 
         List<Snapshot.Saved> saved = new ArrayList<>();
-        for (Snapshot.Saved each : Stores.snapshot(local).items()) saved.add(StorageCodecTest.read(each));
+        for (Snapshot.Saved item : Stores.snapshot(local).items()) saved.add(StorageCodecTest.read(item));
         StateStore restored = new StateStore();
         new Snapshot(
                         saved,
@@ -88,12 +88,12 @@ class StateStoreTest {
     // Large values are sent apart from their entries.
     private static Entry withoutBytes(Entry entry) {
         List<Sibling> siblings = new ArrayList<>();
-        for (Sibling each : entry.siblings())
+        for (Sibling sibling : entry.siblings())
             siblings.add(new Sibling(
-                    each.origin(),
-                    each.version(),
-                    each.timestamp(),
-                    Value.absent(each.value().id())));
+                    sibling.origin(),
+                    sibling.version(),
+                    sibling.timestamp(),
+                    Value.absent(sibling.value().id())));
         return new Entry(entry.context(), siblings);
     }
 }

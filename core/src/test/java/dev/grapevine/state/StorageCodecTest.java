@@ -50,13 +50,13 @@ class StorageCodecTest {
         return new Saved(key, entry, entry);
     }
 
-    /** The same entry after it was stored and read again, with the bytes of its large values. */
+    /** Returns the same entry after it was stored and read again, with the bytes of its large values. */
     static Saved read(Saved saved) {
         List<StorageRecord> items = new ArrayList<>();
-        for (Sibling each : saved.known().siblings())
-            if (each.value().id() != null && each.value().isPresent())
+        for (Sibling sibling : saved.known().siblings())
+            if (sibling.value().id() != null && sibling.value().isPresent())
                 items.add(new StorageRecord(
-                        StorageCodec.key(each.value().id()), each.value().bytes()));
+                        StorageCodec.key(sibling.value().id()), sibling.value().bytes()));
         items.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
         StateLoader disk = new StateLoader("a");
         disk.add(items, true);
@@ -94,7 +94,7 @@ class StorageCodecTest {
     }
 
     @Test
-    void aContextIsReadAsWrittenAndOtherBytesAreRefused() {
+    void aContextIsReadAsWrittenAndOtherBytesAreRejected() {
         VersionVector context = VersionVector.of(A, 300).with(B, 1).with(new Origin("c", 1L << 40, true), 1L << 50);
         byte[] good = context.bytes();
         assertThat(VersionVector.of(good)).isEqualTo(context);

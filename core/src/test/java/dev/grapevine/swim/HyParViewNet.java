@@ -68,7 +68,7 @@ final class HyParViewNet {
         }
     }
 
-    /** Size of the largest connected component of living nodes. */
+    /** Returns the size of the largest connected component of living nodes. */
     int largestComponent() {
         int[] component = new int[nodes.size()];
         int largest = 0;

@@ -211,7 +211,7 @@ class JoinHandlerTest {
         Map<Address, Set<Address>> senders = new LinkedHashMap<>();
         Address unreachable = address(joiners / 2 + 1);
         enqueue(tick(), inFlight, address(0));
-        assertThat(inFlight.stream().map(each -> each[1]).distinct().count()).isLessThanOrEqualTo(8);
+        assertThat(inFlight.stream().map(packet -> packet[1]).distinct().count()).isLessThanOrEqualTo(8);
         for (Object[] packet; (packet = inFlight.poll()) != null; ) {
             Address from = (Address) packet[0];
             Effect.SendByStream stream = packet[2] instanceof Effect.SendByStream s ? s : null;
@@ -242,7 +242,7 @@ class JoinHandlerTest {
         }
         int complete = 0;
         for (Membership node : nodes.values()) if (node.liveMembers() == joiners + 2) complete++;
-        for (Set<Address> each : senders.values()) assertThat(each).hasSize(1);
+        for (Set<Address> sources : senders.values()) assertThat(sources).hasSize(1);
         // Over TCP only the unreachable member misses the announcement; over UDP its whole subtree does.
         if (joiners >= 64) assertThat(complete).isGreaterThanOrEqualTo(joiners - 1 - joiners / 8);
     }

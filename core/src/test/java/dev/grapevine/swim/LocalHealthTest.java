@@ -52,7 +52,7 @@ class LocalHealthTest {
     }
 
     @Test
-    void aNegativePenaltyIsRefused() {
+    void aNegativePenaltyIsRejected() {
         org.assertj.core.api.Assertions.assertThatThrownBy(() -> health().increment(-1))
                 .isInstanceOf(IllegalArgumentException.class);
     }

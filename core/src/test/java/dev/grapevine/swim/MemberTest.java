@@ -59,7 +59,7 @@ class MemberTest {
     }
 
     @Test
-    void aValueOutOfRangeIsRefusedAndNamed() {
+    void aValueOutOfRangeIsRejectedAndNamed() {
         assertThatThrownBy(() -> named("")).hasMessageContaining("bytes of UTF-8: 0");
         assertThatThrownBy(() -> named("a\ud83d")).hasMessageContaining("surrogate");
         assertThatThrownBy(() -> named("\ude00\ud83d")).hasMessageContaining("surrogate");
@@ -124,7 +124,7 @@ class MemberTest {
     // ---- tags ----
 
     @Test
-    void tagsAboveTheLimitAreRefusedWithTheLimit() {
+    void tagsAboveTheLimitAreRejectedWithTheLimit() {
         assertThat(Tags.of(Map.of("k", "v".repeat(507))).sizeBytes()).isEqualTo(512);
         assertThatThrownBy(() -> Tags.of(Map.of("k", "v".repeat(508))))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -462,7 +462,7 @@ class MembershipTest {
         return new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(joiner), List.of(others));
     }
 
-    /** Another process with the name of {@code id}. */
+    /** Returns another process with the name of {@code id}. */
     private static Member namesake(int id, long generation) {
         return member(id, generation, 0, Status.ALIVE).withAddress(address(30), 0);
     }
@@ -472,7 +472,7 @@ class MembershipTest {
     }
 
     @Test
-    void aNewcomerWithTheNameOfALiveMemberIsRefused() {
+    void aNewcomerWithTheNameOfALiveMemberIsRejected() {
         addMembers(1, 2);
         List<Effect> sent = receive(30, new Message.Join(namesake(1, 2000), address(0)));
         assertThat(messages(sent, Message.Announce.class)).isEmpty();

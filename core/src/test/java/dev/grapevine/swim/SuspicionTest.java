@@ -28,7 +28,7 @@ class SuspicionTest {
     }
 
     @Test
-    void anArgumentOutOfRangeIsRefused() {
+    void anArgumentOutOfRangeIsRejected() {
         assertThatThrownBy(() -> Suspicion.timeoutNanos(-1, 3, MIN, MAX)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> Suspicion.timeoutNanos(0, -1, MIN, MAX)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> Suspicion.timeoutNanos(0, 3, 0, MAX)).isInstanceOf(IllegalArgumentException.class);

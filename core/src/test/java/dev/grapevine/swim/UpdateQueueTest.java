@@ -16,17 +16,17 @@ class UpdateQueueTest {
         return new Update.Alive(member(id, 1000, incarnation, Status.ALIVE), 0);
     }
 
-    private List<String> drain(int room, int transmissions) {
-        List<String> taken = new ArrayList<>();
+    private List<String> drain(int budgetBytes, int transmissions) {
+        List<String> drained = new ArrayList<>();
         int count = queue.drain(
                 update -> {
-                    if (taken.size() == room) return false;
-                    taken.add(update.name());
+                    if (drained.size() == budgetBytes) return false;
+                    drained.add(update.name());
                     return true;
                 },
                 transmissions);
-        assertThat(count).isEqualTo(taken.size());
-        return taken;
+        assertThat(count).isEqualTo(drained.size());
+        return drained;
     }
 
     @Test
@@ -56,9 +56,9 @@ class UpdateQueueTest {
         drain(2, 9);
         queue.add(alive(1, 7));
         assertThat(queue.size()).isEqualTo(2);
-        List<Update> taken = new ArrayList<>();
-        queue.drain(taken::add, 9);
-        assertThat(taken).containsExactly(alive(1, 7), alive(2, 0));
+        List<Update> drained = new ArrayList<>();
+        queue.drain(drained::add, 9);
+        assertThat(drained).containsExactly(alive(1, 7), alive(2, 0));
     }
 
     @Test
@@ -73,9 +73,9 @@ class UpdateQueueTest {
     @Test
     void aSmallerUpdateFitsBehindOneThatDoesNot() {
         for (int i = 1; i <= 3; i++) queue.add(alive(i, 0));
-        List<String> taken = new ArrayList<>();
-        queue.drain(update -> !update.name().equals("n2") && taken.add(update.name()), 9);
-        assertThat(taken).containsExactly("n1", "n3");
+        List<String> drained = new ArrayList<>();
+        queue.drain(update -> !update.name().equals("n2") && drained.add(update.name()), 9);
+        assertThat(drained).containsExactly("n1", "n3");
     }
 
     @Test

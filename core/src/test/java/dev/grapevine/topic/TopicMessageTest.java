@@ -75,9 +75,9 @@ class TopicMessageTest {
     @Test
     void everyTruncatedMessageIsMalformed() {
         for (TopicMessage sample : SAMPLES) {
-            byte[] whole = bytes(sample);
-            for (int length = 0; length < whole.length; length++) {
-                ByteBuffer truncated = ByteBuffer.wrap(whole, 0, length);
+            byte[] encoded = bytes(sample);
+            for (int length = 0; length < encoded.length; length++) {
+                ByteBuffer truncated = ByteBuffer.wrap(encoded, 0, length);
                 assertThatThrownBy(() -> TopicMessage.decode(truncated)).isInstanceOf(MalformedPacketException.class);
             }
         }
@@ -85,7 +85,7 @@ class TopicMessageTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void hostileBytesAreRefusedOrFormAValidMessage(long seed) {
+    void hostileBytesAreRejectedOrFormAValidMessage(long seed) {
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));
         List<byte[]> samples = new ArrayList<>();

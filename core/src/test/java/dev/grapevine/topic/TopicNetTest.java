@@ -473,7 +473,7 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void newNeighboursOfAPartialViewAreNoHealedPartition(boolean partialView) {
+    void newNeighborsOfAPartialViewAreNoHealedPartition(boolean partialView) {
         var net = net(partialView);
         net.add(4);
         net.run(30 * HOUR);

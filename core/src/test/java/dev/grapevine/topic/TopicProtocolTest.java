@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests one input at a time on a node "a" with three neighbours B, C and D. Times are multiples of a round trip of 2
+ * Tests one input at a time on a node "a" with three neighbors B, C and D. Times are multiples of a round trip of 2
  * ms: ack 10, retry 50, lazy 100 ms.
  */
 class TopicProtocolTest {
@@ -91,7 +91,7 @@ class TopicProtocolTest {
     private TopicProtocol node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
 
     @BeforeEach
-    void threeNeighbours() {
+    void threeNeighbors() {
         for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, 0);
     }
 
@@ -396,7 +396,7 @@ class TopicProtocolTest {
     @Test
     void membersReportAMessageOnlyWhenItsPublisherAsks() {
         node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false));
-        threeNeighbours();
+        threeNeighbors();
         publish(Guarantee.RELIABLE, BYTES, 0);
         assertThat(countDeliveries(10 * MS))
                 .containsExactly(
@@ -429,7 +429,7 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aNodeReplacesADeadParentWithANeighbourThatIsNotBelowIt() {
+    void aNodeReplacesADeadParentWithANeighborThatIsNotBelowIt() {
         receive(C, new Prune(KEY), 0);
         receive(D, new Prune(KEY), 0);
         receive(B, payload(1, 3), 0);
@@ -541,7 +541,7 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aLatePushOfAPrunedNeighbourDoesNotMakeItTheParentAgain() {
+    void aLatePushOfAPrunedNeighborDoesNotMakeItTheParentAgain() {
         receive(B, payload(1, 0), 0);
         assertThat(receive(C, payload(1, 0), 1)).contains(send(C, new Prune(KEY)));
         assertThat(receive(C, payload(2, 0), 2))

@@ -329,7 +329,7 @@ class ContentTransferTest {
     }
 
     @Test
-    void hostileBytesAreRefusedOrFormAValidMessage() {
+    void hostileBytesAreRejectedOrFormAValidMessage() {
         ContentId id = Content.of(bytes(200_000, 1)).id();
         List<TransferMessage> samples = List.of(
                 new Request(id, 1, 3, true),
@@ -339,10 +339,10 @@ class ContentTransferTest {
         RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(1);
         for (TransferMessage sample : samples) {
             assertThat(copy(sample)).usingRecursiveComparison().isEqualTo(sample);
-            ByteBuffer whole = ByteBuffer.allocate(sample.sizeBytes());
-            sample.encode(whole);
+            ByteBuffer encoded = ByteBuffer.allocate(sample.sizeBytes());
+            sample.encode(encoded);
             for (int i = 0; i < 5_000; i++) {
-                byte[] bytes = whole.array().clone();
+                byte[] bytes = encoded.array().clone();
                 for (int flips = random.nextInt(4); flips >= 0; flips--)
                     bytes[random.nextInt(Math.min(40, bytes.length))] = (byte) random.nextInt();
                 try {

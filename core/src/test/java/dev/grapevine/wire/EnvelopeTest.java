@@ -41,9 +41,9 @@ class EnvelopeTest {
     }
 
     private static String unpack(Envelope envelope, byte[] packet) {
-        ByteBuffer whole = ByteBuffer.wrap(packet);
-        String body = StandardCharsets.US_ASCII.decode(envelope.body(whole)).toString();
-        assertThat(whole.remaining()).as("the packet is untouched").isEqualTo(packet.length);
+        ByteBuffer original = ByteBuffer.wrap(packet);
+        String body = StandardCharsets.US_ASCII.decode(envelope.body(original)).toString();
+        assertThat(original.remaining()).as("the packet is untouched").isEqualTo(packet.length);
         return body;
     }
 
@@ -166,7 +166,7 @@ class EnvelopeTest {
     }
 
     @Test
-    void aKeyRingRefusesAChangeThatWouldCutOffTheNode() {
+    void aKeyRingRejectsAChangeThatWouldCutOffTheNode() {
         KeyRing ring = KeyRing.of(OLD);
         assertThat(ring.install(OLD)).isSameAs(ring);
         assertThatThrownBy(() -> ring.remove(OLD)).hasMessageContaining("use another one first");

@@ -31,7 +31,7 @@ class WireTest {
         });
     }
 
-    /** Every prefix of a valid encoding is malformed as truncated. */
+    /** Asserts that every prefix of a valid encoding is rejected as truncated. */
     private void assertEveryPrefixIsTruncated(Function<ByteBuffer, ?> read) {
         buffer.flip();
         for (int length = 0; length < buffer.limit(); length++) {

@@ -46,7 +46,7 @@ public final class CodedSymbols {
         }
     }
 
-    /** A copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
+    /** Returns a copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
     CodedSymbols part(int first, int count) {
         CodedSymbols part = new CodedSymbols(first, count);
         part.add(this, 1);
@@ -60,15 +60,15 @@ public final class CodedSymbols {
      */
     CodedSymbols visitFields(Fields f, int first, int size, int setSize) {
         f.require((ID_BYTES + 5L) * size);
-        CodedSymbols passed = f.isReading() ? new CodedSymbols(first, size) : this;
+        CodedSymbols visited = f.isReading() ? new CodedSymbols(first, size) : this;
         for (int i = 0; i < size; i++) {
-            passed.sums[i] = f.u48(passed.sums[i]);
-            passed.checks[i] = f.i32(passed.checks[i]);
+            visited.sums[i] = f.u48(visited.sums[i]);
+            visited.checks[i] = f.i32(visited.checks[i]);
             int expected = (int) (setSize / (1 + (first + i) / 2.0));
-            long deviation = f.signed(passed.counts[i] - expected);
+            long deviation = f.signed(visited.counts[i] - expected);
             f.check(deviation >= -expected && deviation <= setSize - expected);
-            passed.counts[i] = expected + (int) deviation;
+            visited.counts[i] = expected + (int) deviation;
         }
-        return passed;
+        return visited;
     }
 }

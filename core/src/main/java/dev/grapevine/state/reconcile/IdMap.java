@@ -24,7 +24,7 @@ public final class IdMap<V> {
         return summary;
     }
 
-    /** The value of {@code id}; null if the id is unknown. */
+    /** Returns the value of {@code id}; null if the id is unknown. */
     public @Nullable V get(long id) {
         return values.get(id);
     }
@@ -39,12 +39,12 @@ public final class IdMap<V> {
         if (values.remove(id) != null) summary.toggle(id, -1);
     }
 
-    /** The listed ids that are not here. */
+    /** Returns the listed ids that are not here. */
     public long[] unknown(long[] listed) {
         return Arrays.stream(listed).filter(id -> !values.containsKey(id)).toArray();
     }
 
-    /** The ids here that are not listed. */
+    /** Returns the ids here that are not listed. */
     public long[] others(long[] listed) {
         long[] sorted = listed.clone();
         Arrays.sort(sorted);
@@ -53,7 +53,7 @@ public final class IdMap<V> {
                 .toArray();
     }
 
-    /** A copy of all ids in ascending order. */
+    /** Returns a copy of all ids in ascending order. */
     public long[] toArray() {
         return values.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
     }

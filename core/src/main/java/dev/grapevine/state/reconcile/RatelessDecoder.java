@@ -38,12 +38,12 @@ final class RatelessDecoder {
         }
     }
 
-    /** Number of symbols so far, which is the index of the next one. */
+    /** Returns the number of symbols so far, which is the index of the next one. */
     int received() {
         return received;
     }
 
-    /** Whether the whole difference is known. */
+    /** Returns whether the whole difference is known. */
     boolean isComplete() {
         return received > 0 && !corrupt && residual.sums[0] == 0 && residual.checks[0] == 0 && residual.counts[0] == 0;
     }
@@ -102,12 +102,12 @@ final class RatelessDecoder {
         }
     }
 
-    /** The ids found so far that only the peer has. */
+    /** Returns the ids found so far that only the peer has. */
     long[] remoteOnly() {
         return found(1);
     }
 
-    /** The ids found so far that only this node has. */
+    /** Returns the ids found so far that only this node has. */
     long[] localOnly() {
         return found(-1);
     }

@@ -35,18 +35,18 @@ final class RatelessEncoder {
         return Hash.mix(id ^ 0x9E37_79B9_7F4A_7C15L);
     }
 
-    /** The checksum of an id with that hash. */
+    /** Returns the checksum of an id with that hash. */
     static int check(long hash) {
         return (int) (hash >>> 32) ^ (int) (hash * 0x9E37_79B9);
     }
 
-    /** An id's next random number after {@code random}. */
+    /** Returns an id's next random number after {@code random}. */
     static long nextRandom(long random) {
         return random * 0xDA94_2042_E4DD_58B5L + 0x9E37_79B9_7F4A_7C15L;
     }
 
     /**
-     * The next symbol after {@code index} that contains an id. The chance that none up to j does is (index + 1)(index +
+     * Returns the next symbol after {@code index} that contains an id. The chance that none up to j does is (index + 1)(index +
      * 2) / ((j + 1)(j + 2)). This method solves that for j with a random number in (0, 1].
      */
     static int nextIndex(int index, long random) {
@@ -56,17 +56,17 @@ final class RatelessEncoder {
         return after < Integer.MAX_VALUE ? (int) after : Integer.MAX_VALUE;
     }
 
-    /** Number of ids in the set. */
+    /** Returns the number of ids in the set. */
     int size() {
         return ids.length;
     }
 
-    /** Number of symbols so far, which is the index of the next one. */
+    /** Returns the number of symbols so far, which is the index of the next one. */
     int produced() {
         return produced;
     }
 
-    /** The next {@code count} symbols. */
+    /** Returns the next {@code count} symbols. */
     CodedSymbols next(int count) {
         CodedSymbols symbols = new CodedSymbols(produced, count);
         int end = Math.addExact(produced, count);
@@ -88,7 +88,7 @@ final class RatelessEncoder {
         return symbols;
     }
 
-    /** Whether symbol {@code index} contains an id with that hash. */
+    /** Returns whether symbol {@code index} contains an id with that hash. */
     static boolean contains(long hash, int index) {
         int at = 0;
         long random = hash;

@@ -9,10 +9,10 @@ public sealed interface ReconcileMessage extends Encodable {
     /** Largest set that can be reconciled. */
     int MAX_SET = 1 << 26;
 
-    /** Most ids in one message. */
+    /** Maximum number of ids in one message. */
     int MAX_IDS = 8_000;
 
-    /** Most coded symbols in one message. */
+    /** Maximum number of coded symbols in one message. */
     int MAX_SYMBOLS = 8_000;
 
     /** Returns the initiator's exchange number, {@code 0..255}, which distinguishes late responses. */
@@ -48,7 +48,7 @@ public sealed interface ReconcileMessage extends Encodable {
     /** All ids of the responder, since they are few. */
     record Listing(int exchange, long[] ids) implements ReconcileMessage {}
 
-    /** An example of each message, in the order of their types on the wire. */
+    /** One prototype per message, in wire type order. */
     final class Examples {
         private static final List<Status> STATUSES = List.of(Status.values());
         private static final List<ReconcileMessage> ALL = List.of(

@@ -56,7 +56,7 @@ public final class Reconciler {
         NONE
     }
 
-    /** Most coded symbols of one exchange: enough for a million differences. */
+    /** Maximum number of coded symbols of one exchange: enough for a million differences. */
     static final int MAX_SYMBOLS = 1_500_000;
 
     private static final int MAX_LARGE = 2; // exchanges for which a responder holds a copy of its ids; others wait
@@ -131,7 +131,7 @@ public final class Reconciler {
         return request(exchange, exchange.request, nowNanos);
     }
 
-    /** When {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
+    /** Returns when {@link #tick} is due; {@link Long#MAX_VALUE} while nothing is pending. */
     public long nextDeadlineNanos() {
         return outgoing == null ? Long.MAX_VALUE : outgoing.deadlineNanos;
     }
@@ -180,10 +180,10 @@ public final class Reconciler {
                         ? exchange.summary.symbols().part(remote.from, remote.size())
                         : localEncoder.next(remote.size()));
         if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
-        int more = localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
-        if (decoder.isCorrupt() || received + more > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
-        if (localEncoder != null || received + more <= SetSummary.CACHED_SYMBOLS)
-            return request(exchange, new Want(exchange.number, received, more), nowNanos);
+        int batchSize = localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
+        if (decoder.isCorrupt() || received + batchSize > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
+        if (localEncoder != null || received + batchSize <= SetSummary.CACHED_SYMBOLS)
+            return request(exchange, new Want(exchange.number, received, batchSize), nowNanos);
         exchange.decoder = new RatelessDecoder(); // the difference is larger than estimated: restart
         return request(exchange, new Want(exchange.number, 0, 2 * SetSummary.CACHED_SYMBOLS), nowNanos);
     }

@@ -55,7 +55,7 @@ final class SetSummary {
         return digest;
     }
 
-    /** The first {@link #CACHED_SYMBOLS} symbols. Do not change them. */
+    /** Returns the first {@link #CACHED_SYMBOLS} symbols. Do not change them. */
     CodedSymbols symbols() {
         return symbols;
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.stack;
 
+import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
 import dev.grapevine.core.Effects;
@@ -12,22 +13,20 @@ import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 
-/** Sends a node any body in a valid envelope, by datagram and by stream. The node must continue to work. */
-public final class PacketFuzz {
+/** Sends a node an arbitrary body in a valid envelope, over UDP and TCP. The node must keep working. */
+class PacketFuzzTest {
     private static final Address PEER = Address.ipv4(0x0A00_0002, 7946);
     private static final long SECOND = 1_000_000_000L;
 
-    private PacketFuzz() {}
-
-    /** Runs one input. */
-    public static void fuzzerTestOneInput(byte[] body) {
+    @FuzzTest(maxDuration = "1m")
+    void nodeSurvivesAnyPacketBody(byte[] body) {
         if (body.length > 60_000) return;
-        MembershipSettings times = MembershipSettings.of(Profile.LAN);
+        MembershipSettings settings = MembershipSettings.of(Profile.LAN);
         NodeMachine node = new NodeMachine(
-                NodeNet.settings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, times),
+                NodeNet.settings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, settings),
                 RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
                         .create(1));
-        give(node, new Input.Tick(), 0);
+        handle(node, new Input.Tick(), 0);
         Envelope envelope = new Envelope("fuzz", null, 2);
         ByteBuffer packet = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes() + body.length);
         packet.putInt(envelope.overheadBytes() + body.length);
@@ -36,23 +35,23 @@ public final class PacketFuzz {
         envelope.finishPacket(packet, FrameDecoder.HEADER_BYTES);
         packet.flip();
 
-        give(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
+        handle(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
         long bad = badPackets(node);
         if (bad + node.goodPackets() != 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
         if (bad == 1 && node.membership().liveMembers() != 1)
-            throw new AssertionError("a bad packet changed the table");
-        give(node, new Input.StreamAccepted(-1, PEER), 2);
-        ByteBuffer start = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes());
-        start.putInt(envelope.overheadBytes());
-        envelope.beginPacket(start);
-        envelope.finishPacket(start, FrameDecoder.HEADER_BYTES);
-        give(node, new Input.StreamBytes(-1, start.flip()), 3); // the sender is no longer a stranger
-        give(node, new Input.StreamBytes(-1, packet), 3);
-        if (badPackets(node) != 2 * bad) throw new AssertionError("a stream is judged unlike a datagram");
-        for (int i = 1; i <= 20; i++) give(node, new Input.Tick(), i * SECOND);
+            throw new AssertionError("a bad packet changed the member table");
+        handle(node, new Input.StreamAccepted(-1, PEER), 2);
+        ByteBuffer firstFrame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes());
+        firstFrame.putInt(envelope.overheadBytes());
+        envelope.beginPacket(firstFrame);
+        envelope.finishPacket(firstFrame, FrameDecoder.HEADER_BYTES);
+        handle(node, new Input.StreamBytes(-1, firstFrame.flip()), 3); // authenticates the stream
+        handle(node, new Input.StreamBytes(-1, packet), 3);
+        if (badPackets(node) != 2 * bad) throw new AssertionError("TCP and UDP validation differ");
+        for (int i = 1; i <= 20; i++) handle(node, new Input.Tick(), i * SECOND);
     }
 
-    private static void give(NodeMachine node, Input input, long nowNanos) {
+    private static void handle(NodeMachine node, Input input, long nowNanos) {
         Effects effects = new Effects();
         node.handle(input, nowNanos, effects);
         for (Effect effect : effects.list()) {
