@@ -209,7 +209,8 @@ public final class ContentTransfer {
         timers.set(fetch.id, nowNanos + timeoutNanos);
         int available = fetch.window - fetch.outstanding();
         int first = fetch.requested.nextClearBit(0);
-        if (available <= 0 || available < fetch.window / 2 && fetch.window == WINDOW || first >= fetch.id.chunks()) return;
+        if (available <= 0 || available < fetch.window / 2 && fetch.window == WINDOW || first >= fetch.id.chunks())
+            return;
         int next = fetch.requested.nextSetBit(first);
         int end = Math.min(first + available, next < 0 ? fetch.id.chunks() : next);
         fetch.requested.set(first, end);

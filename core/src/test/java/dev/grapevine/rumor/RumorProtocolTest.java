@@ -131,7 +131,8 @@ class RumorProtocolTest {
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
-        assertThat(threeNodes.net
+        assertThat(threeNodes
+                        .net
                         .submit(0, new PublishRumor(new byte[(1 << 20) + 1]))
                         .rejection())
                 .isEqualTo("rumor payload is 1048577 bytes, the limit is 1048576 bytes");

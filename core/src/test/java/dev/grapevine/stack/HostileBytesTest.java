@@ -202,7 +202,10 @@ class HostileBytesTest {
         Envelope envelope = new Envelope("c", null, 1);
         ByteBuffer truncated = ByteBuffer.allocate(100);
         envelope.beginPacket(truncated);
-        truncated.put(twoMessages, Envelope.PLAINTEXT_OVERHEAD_BYTES, twoMessages.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
+        truncated.put(
+                twoMessages,
+                Envelope.PLAINTEXT_OVERHEAD_BYTES,
+                twoMessages.length - Envelope.PLAINTEXT_OVERHEAD_BYTES - 1);
         envelope.finishPacket(truncated, 0);
         handle(node, new Input.Datagram(address(1), truncated.flip()));
         assertThat(node.badPackets(Reason.TRUNCATED)).isOne();

@@ -60,7 +60,8 @@ final class History {
         store.entries().forEach((key, entry) -> {
             for (Sibling sibling : entry.siblings())
                 if (!sibling.value().isDelete())
-                    visible.computeIfAbsent(key, absent -> new HashSet<>()).add(new Dot(sibling.origin(), sibling.version()));
+                    visible.computeIfAbsent(key, absent -> new HashSet<>())
+                            .add(new Dot(sibling.origin(), sibling.version()));
         });
         return visible;
     }

@@ -84,7 +84,8 @@ class ModelCheckTest {
 
         private static String dots(Entry entry) {
             StringBuilder text = new StringBuilder().append(entry.context());
-            for (Sibling sibling : entry.siblings()) text.append(sibling.origin()).append(sibling.version());
+            for (Sibling sibling : entry.siblings())
+                text.append(sibling.origin()).append(sibling.version());
             return text.toString();
         }
     }
@@ -199,7 +200,9 @@ class ModelCheckTest {
                 : store.remove(origin(node), key(key), null);
         if (before != null)
             for (Sibling sibling : before.siblings())
-                world.replaced.computeIfAbsent(sibling, absent -> new HashSet<>()).add(node * 1000L + version);
+                world.replaced
+                        .computeIfAbsent(sibling, absent -> new HashSet<>())
+                        .add(node * 1000L + version);
         world.writes++;
     }
 

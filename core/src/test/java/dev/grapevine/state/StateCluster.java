@@ -293,7 +293,8 @@ final class StateCluster {
         if (known == null) return Entry.ABSENT;
         if (context == null) return known;
         List<Sibling> replaced = new ArrayList<>();
-        for (Sibling sibling : known.siblings()) if (context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
+        for (Sibling sibling : known.siblings())
+            if (context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
         return new Entry(known.context(), replaced);
     }
 

@@ -136,7 +136,8 @@ class StateClusterTest {
             cluster.runFor(10 * SECOND);
             for (StateReplica replica : cluster.nodes)
                 for (StateKey key : new StateKey[] {shared, cluster.nodeStateKey(1, "role")})
-                    assertThat(replica.store().get(key).latest().value().bytes()).isEqualTo(utf8(value));
+                    assertThat(replica.store().get(key).latest().value().bytes())
+                            .isEqualTo(utf8(value));
             List<Segment> claims = new ArrayList<>();
             for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
                 claims.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));

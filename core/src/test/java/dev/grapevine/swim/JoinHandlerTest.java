@@ -211,7 +211,8 @@ class JoinHandlerTest {
         Map<Address, Set<Address>> senders = new LinkedHashMap<>();
         Address unreachable = address(joiners / 2 + 1);
         enqueue(tick(), inFlight, address(0));
-        assertThat(inFlight.stream().map(packet -> packet[1]).distinct().count()).isLessThanOrEqualTo(8);
+        assertThat(inFlight.stream().map(packet -> packet[1]).distinct().count())
+                .isLessThanOrEqualTo(8);
         for (Object[] packet; (packet = inFlight.poll()) != null; ) {
             Address from = (Address) packet[0];
             Effect.SendByStream stream = packet[2] instanceof Effect.SendByStream s ? s : null;

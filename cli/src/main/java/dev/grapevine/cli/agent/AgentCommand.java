@@ -81,10 +81,12 @@ public final class AgentCommand implements Callable<Integer> {
         Settings settings = output.validated(loader);
         if (printConfig) return print(settings);
 
+        // Other commands silence the node's log (simplelogger.properties); a daemon needs it.
+        System.getProperties().putIfAbsent("org.slf4j.simpleLogger.log.dev.grapevine.Grapevine", "info");
         Agent agent = output.validated(() -> Agent.start(settings));
         Runtime.getRuntime().addShutdownHook(new Thread(agent::close));
         Signals.on("HUP", () -> reload(agent, settings, loader));
-        output.print(agent.started(), new Page(agent.started().sentence()));
+        output.print(agent.addresses(), new Page(agent.addresses().summary()));
         agent.awaitTermination();
         return ExitCode.OK;
     }

@@ -180,7 +180,8 @@ public final class Reconciler {
                         ? exchange.summary.symbols().part(remote.from, remote.size())
                         : localEncoder.next(remote.size()));
         if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
-        int batchSize = localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
+        int batchSize =
+                localEncoder == null ? 2 + received / 5 : Math.min(received * 2 / 3, ReconcileMessage.MAX_SYMBOLS);
         if (decoder.isCorrupt() || received + batchSize > MAX_SYMBOLS) return end(exchange, Method.NONE, NONE, NONE);
         if (localEncoder != null || received + batchSize <= SetSummary.CACHED_SYMBOLS)
             return request(exchange, new Want(exchange.number, received, batchSize), nowNanos);
