@@ -90,7 +90,7 @@ class EncryptionIT {
         try (Grapevine a = local("a").encryptionKey(key(1)).start();
                 Grapevine plaintext = local("clear").start()) {
             assertThatThrownBy(() -> a.keyring().remove(key(1)).get()).hasMessageContaining("use another one first");
-            assertThatThrownBy(() -> a.keyring().use(key(2)).get()).hasMessageContaining("add it first");
+            assertThatThrownBy(() -> a.keyring().use(key(2)).get()).hasMessageContaining("install it first");
             assertThatThrownBy(() -> plaintext.keyring().install(key(2)).get()).hasMessageContaining("no keys");
             assertThatThrownBy(() -> local("short").encryptionKey(new byte[16])).hasMessageContaining("32 bytes");
         }

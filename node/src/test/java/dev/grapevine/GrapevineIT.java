@@ -97,7 +97,7 @@ class GrapevineIT {
                 assertThat(chain)
                         .anySatisfy(link -> assertThat(link.observations()).isNotEmpty());
                 assertThat(chain.getLast().at()).isBetween(Instant.now().minusSeconds(60), Instant.now());
-                assertThat(node.describe("c")).contains("failed: ", "accused by ", " after ");
+                assertThat(node.describe("c")).contains("failed: ", "reported by ", " after ");
             }
             assertThat(a.why("nobody")).isEmpty();
         }

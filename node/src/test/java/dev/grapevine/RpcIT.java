@@ -41,7 +41,7 @@ class RpcIT {
                     .hasCauseInstanceOf(RpcException.class)
                     .hasMessageContaining("b has no such handler: none");
             assertThatThrownBy(() -> a.rpc().request("c", "size", "").join())
-                    .hasMessageContaining("no member is called c");
+                    .hasMessageContaining("unknown member: c");
         }
     }
 

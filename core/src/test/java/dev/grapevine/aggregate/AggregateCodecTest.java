@@ -3,6 +3,7 @@ package dev.grapevine.aggregate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
 import dev.grapevine.wire.MalformedPacketException;
@@ -59,7 +60,7 @@ class AggregateCodecTest {
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, 1, seed).net;
         net.add(5);
         int decoded = 0;
-        for (int i = 0; i < 20_000; i++) {
+        for (int i = 0; i < TestRuns.size(5_000, 20_000); i++) {
             byte[] bytes = messages[random.nextInt(3)].clone();
             for (int flips = 1 + random.nextInt(3); flips > 0; flips--)
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();

@@ -4,6 +4,7 @@ import static dev.grapevine.aggregate.AggregateCluster.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.AggregateResult;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
@@ -15,10 +16,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import java.util.stream.LongStream;
 
 class AggregatorTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long EPOCH = Aggregator.CYCLE_NANOS * Aggregator.CYCLES_PER_EPOCH;
+
+    static LongStream seeds() {
+        return TestRuns.seeds(1, 4);
+    }
 
     private static double[] values(AggregateCluster cluster, int count) {
         double[] values = new double[count];
@@ -118,7 +125,7 @@ class AggregatorTest {
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
     void anAggregateWithoutValuesEndsAndFreesItsName(long seed) {
         ProtocolNet<AggregateMessage, AggregateCommand, Aggregator> net =
                 new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.1, SECOND / 1000, seed).net;

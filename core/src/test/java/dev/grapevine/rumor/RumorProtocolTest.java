@@ -28,7 +28,7 @@ class RumorProtocolTest {
     private static final long SOURCE = 77;
 
     static LongStream seeds() {
-        return TestRuns.seeds(21, 200);
+        return TestRuns.seeds(10, 200);
     }
 
     // ---- one node, one input, the exact effects
@@ -245,13 +245,14 @@ class RumorProtocolTest {
     @Test
     void noRumorIsDeliveredTwice() {
         RumorNet cluster = new RumorNet(5, RumorNet.quiet(), 11);
-        for (int i = 0; i < 30_000; i++) {
+        int rumors = TestRuns.size(6_000, 30_000);
+for (int i = 0; i < rumors; i++) {
             cluster.gossip(i % 2, 20);
             if (i % 25 == 0) cluster.runRounds(1);
-            if (i == 15_000) cluster.net.add();
+            if (i == rumors / 2) cluster.net.add();
         }
         cluster.runRounds(300);
-        assertThat(cluster.deliveries).isEqualTo(30_000L * 5); // the new node receives all rumors of the day too
+        assertThat(cluster.deliveries).isEqualTo(rumors * 5L); // the new node receives all rumors of the day too
         long before = cluster.deliveries;
         cluster.net.suspend(4, 72 * HOUR);
         for (int hour = 0; hour < 100; hour++) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
  * Each process writes the same keys.
  */
 class ManyRestartsTest {
-    private static final int RESTARTS = TestRuns.size(2_000, 10_000);
+    private static final int RESTARTS = TestRuns.size(1_500, 10_000);
     private static final int EARLY = 1_000;
     private static final long INTERVAL = 200_000_000L;
 

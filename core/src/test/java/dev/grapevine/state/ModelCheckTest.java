@@ -29,7 +29,7 @@ class ModelCheckTest {
     private static final int NODES = 3;
     private static final int KEYS = 2;
     private static final int MAX_WRITES = 3;
-    private static final int DEPTH = Integer.getInteger("grapevine.depth", TestRuns.size(5, 6));
+    private static final int DEPTH = Integer.getInteger("grapevine.depth", TestRuns.size(4, 6));
 
     /** A message between two stores that may arrive late and twice. */
     private record Delayed(int to, List<Delta> deltas) {}

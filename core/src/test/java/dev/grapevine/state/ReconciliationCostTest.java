@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.state.Snapshot.Saved;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -113,7 +114,8 @@ class ReconciliationCostTest {
         "8, 20, true",
         "64, 10, true"
     })
-    void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int runs, boolean changed) {
+    void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int nightlyRuns, boolean changed) {
+int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         Snapshot all = written(ENTRIES, false);
         long compared = 0;
         long total = 0;

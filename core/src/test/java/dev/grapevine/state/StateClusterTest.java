@@ -507,7 +507,7 @@ class StateClusterTest {
 
     @Test
     void noDeletedKeyIsResurrectedUnderRandomFaults() {
-        TestRuns.forEachSeed(100, 2_000, seed -> {
+        TestRuns.forEachSeed(40, 2_000, seed -> {
             StateCluster cluster = Chaos.run(5, seed, 60);
             double maxBytesPerSecond = 1.5 * cluster.nodes.length * cluster.settings.bytesPerSecond();
             assertThat(cluster.bytes / (cluster.nowNanos / 1e9))
@@ -519,7 +519,7 @@ class StateClusterTest {
 
     @Test
     void tombstonesThatAllNodesHaveSeenAreCollectedUnderRandomFaults() {
-        for (long seed = 80; seed < 110; seed++) {
+        for (long seed = 80; seed < 80 + TestRuns.size(10, 30); seed++) {
             StateCluster cluster = Chaos.run(5, seed, 60);
             cluster.runFor(60 * SECOND);
             for (StateReplica node : cluster.nodes)
@@ -532,7 +532,7 @@ class StateClusterTest {
     }
 
     /**
-     * Three nodes restart 400 times in turn, some with their old disk, some under a new name. Each process writes the
+     * Three nodes restart many times in turn, some with their old disk, some under a new name. Each process writes the
      * same keys.
      */
     @ParameterizedTest(name = "{0}")
@@ -542,7 +542,8 @@ class StateClusterTest {
         cluster.freshNames = restartMode.equals("under a new name");
         long first = 0;
         long last = 0;
-        for (int restart = 0; restart < 400; restart++) {
+        int restarts = TestRuns.size(160, 400);
+for (int restart = 0; restart < restarts; restart++) {
             int node = restart % 3;
             StateStore store = new StateStore();
             if (restartMode.equals("with its disk"))
@@ -553,7 +554,7 @@ class StateClusterTest {
             for (int key = 0; key < 50; key++) cluster.put(node, StateKey.shared("mx", "k" + key), new byte[] {1});
             cluster.runFor(SECOND);
             if (restart >= 20 && restart < 60) first += cluster.bytes - before;
-            if (restart >= 360) last += cluster.bytes - before;
+            if (restart >= restarts - 40) last += cluster.bytes - before;
         }
         assertThat(last).isLessThan(first * 5 / 4);
         cluster.runFor(10 * SECOND);

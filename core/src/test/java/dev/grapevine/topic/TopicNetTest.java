@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.membership.Evidence;
@@ -138,7 +139,8 @@ class TopicNetTest {
     @ParameterizedTest
     @EnumSource
     void largeMessagesArriveLikeSmallOnesThroughLossAndCrashes(Guarantee guarantee) {
-        start(20);
+        int nodes = TestRuns.size(10, 20);
+start(nodes);
         net.loss(0.05);
         publish(0, "files", guarantee, numbered(0, 10));
         net.run(SECOND);
@@ -163,7 +165,7 @@ class TopicNetTest {
                     .as("first wrong byte of message %d", sequence)
                     .isEqualTo(-1));
         }
-        assertThat(net.bytes()).as("every byte travels once").isLessThan(1_100L * 15_000 * 20);
+        assertThat(net.bytes()).as("every byte travels once").isLessThan(1_100L * 15_000 * nodes);
     }
 
     @Test
@@ -567,8 +569,9 @@ class TopicNetTest {
                 .hasSize(4 * topics)
                 .allSatisfy(item -> assertThat(item.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
-        small.run(HOUR);
-        assertThat((small.bytes() - before) / 3_600 / 4)
+        int seconds = TestRuns.size(600, 3_600);
+small.run(seconds * SECOND);
+        assertThat((small.bytes() - before) / seconds / 4)
                 .as("bytes a second and node")
                 .isLessThan(200);
     }

@@ -150,7 +150,7 @@ class OverlaySimulationTest {
         for (double sum : sums) assertThat(sum).isCloseTo(60, within(0.6));
         Reply refused = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
         sim.runFor(Duration.ofMillis(1));
-        assertThat(refused.refusal()).contains("neighbours only");
+        assertThat(refused.refusal()).contains("not supported with a partial view");
     }
 
     private double idleBytes() {

@@ -45,7 +45,7 @@ class InitialSyncTest {
         Grapevine late = cluster.add();
         cluster.partition(1);
         assertThatThrownBy(() -> cluster.await(late.initialSync(Duration.ofSeconds(9))))
-                .hasMessageContaining("no seed has answered");
+                .hasMessageContaining("no seed has responded");
     }
 
     @GrapevineTest(nodes = 1, seeds = 1)

@@ -194,7 +194,7 @@ class RingTest {
                         "node-1 failed to handle the request: bad: java.lang.IllegalArgumentException: no such fruit");
         assertThatThrownBy(
                         () -> cluster.node(0).rpc().request("node-7", "bad", "").join())
-                .hasMessageContaining("no member is called node-7");
+                .hasMessageContaining("unknown member: node-7");
         assertThatThrownBy(() -> cluster.node(0)
                         .rpc()
                         .requestOwner("bad", "k".repeat(2_000), "")

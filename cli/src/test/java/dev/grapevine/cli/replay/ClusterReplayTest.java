@@ -239,7 +239,7 @@ class ClusterReplayTest {
                 .hasSize(5)
                 .anyMatch(line -> line.contains("are for one node, such as"))
                 .anyMatch(line -> line.contains("none does not exist"))
-                .anyMatch(line -> line.contains("words.gvr is no recording"));
+                .anyMatch(line -> line.contains("words.gvr is not a recording"));
         assertThatThrownBy(() -> ClusterReplay.of(Files.createDirectory(directory.resolve("empty")), KeyFinder.NONE))
                 .isInstanceOf(RecordingException.class)
                 .hasMessageContaining("holds no recording");

@@ -218,7 +218,7 @@ class RecordAndReplayTest {
         assertThat(Main.run(out, out, "replay", recording.toString(), "--break", "failed:node-2"))
                 .isEqualTo(1);
         assertThat(said.toString())
-                .contains("Not replayed: ", "node-2 failed, incarnation ", " suspect: ", "; accused by node-")
+                .contains("Not replayed: ", "node-2 failed, incarnation ", " suspect: ", "; reported by node-")
                 .containsPattern("node-2 +failed");
     }
 }
