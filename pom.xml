@@ -32,7 +32,7 @@
 
   <properties>
     <maven.compiler.release>21</maven.compiler.release>
-    <!-- The time inside the jars: a constant, so that the same sources give the same bytes. -->
+    <!-- A fixed timestamp makes the jars reproducible. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Test JVMs: how many run at once, and the highest JIT tier. C2 pays off only in CPU-bound tests. -->
@@ -43,7 +43,7 @@
     <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
     <test.groups/>
     <test.excludedGroups>long</test.excludedGroups>
-    <jacoco.agent/>
+    <jacoco.agent/> <!-- set by JaCoCo, unless -Djacoco.skip -->
     <test.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier} ${test.options} @{jacoco.agent}</test.argLine>
     <jspecify.version>1.0.0</jspecify.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -68,8 +68,8 @@
     <jmh.version>1.37</jmh.version>
     <error-prone.version>2.52.0</error-prone.version>
     <!--
-      Error Prone's errors, and those of its warnings that find bugs, as errors; its other warnings are advice on taste.
-      Errors rather than warnings with -Werror, since javac shows all of the former but stops at the first of the latter.
+      Error Prone's errors, plus the warnings that find bugs; its style warnings are off. They are promoted to errors
+      because javac reports all errors, but with -Werror stops at the first warning.
     -->
     <error-prone.checks>
       -XepDisableAllWarnings
@@ -218,6 +218,18 @@
         <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
       </plugin>
       <plugin>
+        <!-- Records the coverage of all tests; system-tests merges it into one report. -->
+        <groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>agent</id>
+            <phase>process-test-classes</phase>
+            <goals><goal>prepare-agent</goal></goals>
+            <configuration><propertyName>jacoco.agent</propertyName><includes><include>dev.grapevine.*</include></includes></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.9.0</version>
         <configuration>
           <java>
@@ -235,7 +247,7 @@
 
   <profiles>
     <profile>
-      <!-- Error Prone and NullAway. They find javac's inner packages through .mvn/jvm.config. Off with -Dfast. -->
+      <!-- Error Prone and NullAway. They need the exports in .mvn/jvm.config. -Dfast turns them off. -->
       <id>analysis</id>
       <activation><property><name>!fast</name></property></activation>
       <build>
@@ -268,7 +280,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Other cluster libraries beside ours: bench/peers/run. -->
+      <!-- Benchmarks against other cluster libraries: bench/peers/run. -->
       <id>peers</id>
       <modules><module>bench/peers</module></modules>
     </profile>
@@ -284,7 +296,7 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-            <configuration><systemPropertyVariables><grapevine.nightly>true</grapevine.nightly></systemPropertyVariables></configuration>
+            <configuration><systemPropertyVariables><grapevine.nightly>true</grapevine.nightly><grapevine.randomSeeds>100</grapevine.randomSeeds></systemPropertyVariables></configuration>
           </plugin>
         </plugins>
       </build>
@@ -311,7 +323,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Signatures, checksums, a list of all dependencies (SBOM), and the upload to Maven Central: CONTRIBUTING.md -->
+      <!-- Signatures, checksums, an SBOM, and the upload to Maven Central: CONTRIBUTING.md -->
       <id>publish</id>
       <build>
         <plugins>

@@ -11,11 +11,38 @@
     <it.processes>4</it.processes> <!-- these tests mostly wait for other programs -->
   </properties>
   <dependencies>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId><scope>test</scope></dependency>
+    <!-- The coverage report covers the modules that are listed here. -->
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-core</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-sim</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-testkit</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-micrometer</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-serf-agent</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-redis</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-bitcoin</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-agent</artifactId></dependency>
+    <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cli</artifactId></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-examples</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.grapevine</groupId><artifactId>grapevine-cassandra</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <!-- Writes target/site/jacoco-aggregate/index.html -->
+        <groupId>org.jacoco</groupId><artifactId>jacoco-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>report</id>
+            <phase>post-integration-test</phase>
+            <goals><goal>report-aggregate</goal></goals>
+            <configuration><title>Grapevine</title></configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

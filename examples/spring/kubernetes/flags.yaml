@@ -1,11 +1,11 @@
-# The service of examples/spring on Kubernetes 1.30 or newer. How to use it: docs/kubernetes.md
+# The service of examples/spring on Kubernetes 1.30 or newer. See docs/kubernetes.md
 apiVersion: v1
 kind: Service
 metadata:
   name: flags-members # the seed of all pods
   labels: {app: flags}
 spec:
-  clusterIP: None # headless: the name stands for the addresses of all pods
+  clusterIP: None # headless: the name resolves to all pods
   publishNotReadyAddresses: true # a pod becomes ready only after it has found the others
   selector: {app: flags}
   ports:
@@ -27,7 +27,7 @@ kind: PodDisruptionBudget
 metadata:
   name: flags
 spec:
-  maxUnavailable: 1 # when machines are drained
+  maxUnavailable: 1 # when nodes are drained
   selector:
     matchLabels: {app: flags}
 ---
@@ -41,12 +41,12 @@ spec:
   selector:
     matchLabels: {app: flags}
   strategy:
-    rollingUpdate: {maxSurge: 1, maxUnavailable: 0} # a new pod has caught up before an old one goes
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0} # a new pod syncs before an old one stops
   template:
     metadata:
       labels: {app: flags}
     spec:
-      terminationGracePeriodSeconds: 60 # preStop, then the last requests, then the good-bye
+      terminationGracePeriodSeconds: 60 # preStop, draining and the graceful leave
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -68,14 +68,14 @@ spec:
             httpGet: {path: /actuator/health/liveness, port: http}
             periodSeconds: 2
             failureThreshold: 60
-          readinessProbe: # the node has caught up with the others
+          readinessProbe: # waits for the initial sync
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 5
           livenessProbe: # depends on no other pod
             httpGet: {path: /actuator/health/liveness, port: http}
             periodSeconds: 10
           lifecycle:
-            preStop: # clients stop to use the pod before it stops to answer
+            preStop: # lets endpoints update before the pod stops serving
               sleep: {seconds: 5}
           resources:
             requests: {cpu: 250m, memory: 384Mi}
