@@ -4,20 +4,20 @@ import static dev.grapevine.aggregate.AggregateCluster.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.AggregateResult;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.protocol.Protocol.Effect;
 import dev.grapevine.protocol.Protocol.Input;
 import dev.grapevine.protocol.ProtocolNet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import java.util.stream.LongStream;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AggregatorTest {
     private static final long SECOND = 1_000_000_000L;

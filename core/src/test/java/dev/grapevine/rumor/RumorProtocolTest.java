@@ -246,7 +246,7 @@ class RumorProtocolTest {
     void noRumorIsDeliveredTwice() {
         RumorNet cluster = new RumorNet(5, RumorNet.quiet(), 11);
         int rumors = TestRuns.size(6_000, 30_000);
-for (int i = 0; i < rumors; i++) {
+        for (int i = 0; i < rumors; i++) {
             cluster.gossip(i % 2, 20);
             if (i % 25 == 0) cluster.runRounds(1);
             if (i == rumors / 2) cluster.net.add();

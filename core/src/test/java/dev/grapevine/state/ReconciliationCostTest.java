@@ -115,7 +115,7 @@ class ReconciliationCostTest {
         "64, 10, true"
     })
     void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int nightlyRuns, boolean changed) {
-int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
+        int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         Snapshot all = written(ENTRIES, false);
         long compared = 0;
         long total = 0;

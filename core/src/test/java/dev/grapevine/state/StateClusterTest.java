@@ -543,7 +543,7 @@ class StateClusterTest {
         long first = 0;
         long last = 0;
         int restarts = TestRuns.size(160, 400);
-for (int restart = 0; restart < restarts; restart++) {
+        for (int restart = 0; restart < restarts; restart++) {
             int node = restart % 3;
             StateStore store = new StateStore();
             if (restartMode.equals("with its disk"))

@@ -2,9 +2,9 @@ package dev.grapevine.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.core.TestRuns;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
+import dev.grapevine.core.TestRuns;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
@@ -140,7 +140,7 @@ class TopicNetTest {
     @EnumSource
     void largeMessagesArriveLikeSmallOnesThroughLossAndCrashes(Guarantee guarantee) {
         int nodes = TestRuns.size(10, 20);
-start(nodes);
+        start(nodes);
         net.loss(0.05);
         publish(0, "files", guarantee, numbered(0, 10));
         net.run(SECOND);
@@ -570,7 +570,7 @@ start(nodes);
                 .allSatisfy(item -> assertThat(item.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
         int seconds = TestRuns.size(600, 3_600);
-small.run(seconds * SECOND);
+        small.run(seconds * SECOND);
         assertThat((small.bytes() - before) / seconds / 4)
                 .as("bytes a second and node")
                 .isLessThan(200);
