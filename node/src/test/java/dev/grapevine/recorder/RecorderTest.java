@@ -125,7 +125,7 @@ class RecorderTest {
         List<Entry> entries = read(recorder.folder());
         Entry.Handled first = (Entry.Handled) entries.get(1);
         assertThat(((Input.CommandReceived) first.input()).command())
-                .isEqualTo(new Unrecordable(Ask.class.getName(), "a value of java.lang.Thread"));
+                .isEqualTo(new Unrecordable(Ask.class.getName(), "unsupported type: java.lang.Thread"));
         assertThat(first.result().effects()).hasSize(1);
     }
 

@@ -83,7 +83,7 @@ class NamesTest {
         Reply joined = join(mistake, sim.hosts().get(seed));
         sim.runFor(Duration.ofSeconds(3));
         assertThat(joined.refusal())
-                .contains(mistake.address().toString(), before.address().toString(), "same name");
+                .contains(mistake.address().toString(), before.address().toString(), "name conflict");
         agree();
         if (end.equals("LEAVE")) sim.command(mistake, new MemberCommand.Leave());
         else sim.crash(mistake);
@@ -102,7 +102,7 @@ class NamesTest {
         Reply joined = join(second, first);
         sim.runFor(Duration.ofSeconds(3));
         assertThat(joined.refusal())
-                .contains(first.address().toString(), second.address().toString(), "same name");
+                .contains(first.address().toString(), second.address().toString(), "name conflict");
         assertThat(node(first).membership().conflictingMember()).isNull();
     }
 

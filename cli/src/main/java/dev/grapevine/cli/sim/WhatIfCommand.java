@@ -50,7 +50,8 @@ public final class WhatIfCommand implements Callable<Integer> {
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "Change a value of the scenario, as in 'sim run'; probe.interval stands for settings.probe.")
+            description =
+                    "Change a value of the scenario, as in 'sim run'; probe.interval means settings.probe-interval.")
     private Map<String, String> set = new LinkedHashMap<>();
 
     @Mixin
@@ -87,7 +88,8 @@ public final class WhatIfCommand implements Callable<Integer> {
         }
         double times = times(day.nodes());
         Map<String, String> changes = new LinkedHashMap<>();
-        set.forEach((key, value) -> changes.put(key.replaceFirst("^(probe|gossip)\\.interval$", "settings.$1"), value));
+        set.forEach((key, value) ->
+                changes.put(key.replaceFirst("^(probe|gossip)\\.interval$", "settings.$1-interval"), value));
         Map<String, @Nullable Double> real = day.measured();
         List<String> measures = List.copyOf(real.keySet());
         long seed = output.seed(1);

@@ -84,7 +84,7 @@ class DemoCommandIT {
         assertThat(document.get("failures")).hasSize(2);
         for (JsonNode failure : document.get("failures")) {
             assertThat(failure.get("detectedMillis").asDouble()).isPositive();
-            assertThat(failure.get("evidence").asString()).contains("accused by node-");
+            assertThat(failure.get("evidence").asString()).contains("reported by node-");
         }
     }
 

@@ -69,7 +69,7 @@ class NodeCommandsIT {
             JsonNode document = JsonMapper.shared().readTree(json.out());
             assertThat(document.get("members").findValuesAsString("status")).containsExactly("alive", "failed");
             assertThat(run("why", "b", addr(a)).out())
-                    .contains("b at " + b.address() + " is failed, according to a", "accused by a");
+                    .contains("b at " + b.address() + " is failed, according to a", "reported by a");
             Result unknown = run("why", "c", addr(a));
             assertThat(unknown.exit()).isEqualTo(2);
             assertThat(unknown.err().lines()).hasSize(1).allMatch(line -> line.contains("a knows no member 'c'"));

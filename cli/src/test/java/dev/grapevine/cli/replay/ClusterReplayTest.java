@@ -214,7 +214,7 @@ class ClusterReplayTest {
                 .contains("The same, byte for byte, up to here")
                 .containsPattern("stopped +at input #")
                 .contains("node-5 failed")
-                .contains("accused by node-");
+                .contains("reported by node-");
         StringWriter never = new StringWriter();
         assertThat(run(never, "replay", folder.toString(), "--break", "failed:node-9"))
                 .isEqualTo(1);
