@@ -107,7 +107,7 @@ public class StateDeltaBenchmark {
         }
         long origin = replica.nodeStateOrigin().hash();
         request = new Input.Received<>(
-                PEER, new StateMessage.Request(List.of(new StateMessage.Mark(origin, KEYS - missing, 0))));
+                PEER, new StateMessage.Request(List.of(new StateMessage.OriginVersion(origin, KEYS - missing, 0))));
     }
 
     /** Handles one request and returns the number of messages sent. */

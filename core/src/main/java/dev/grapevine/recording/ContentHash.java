@@ -11,12 +11,12 @@ public final class ContentHash {
 
     private ContentHash() {}
 
-    /** The hash of the bytes between position and limit. Does not move them. */
+    /** Returns the hash of the bytes between position and limit. Does not move them. */
     public static long of(ByteBuffer bytes) {
         return of(START, bytes);
     }
 
-    /** The same, continuing from an earlier hash. */
+    /** Hashes the bytes, continuing from an earlier hash. */
     static long of(long start, ByteBuffer bytes) {
         long state = mix(start, bytes.remaining());
         int at = bytes.position();

@@ -6,14 +6,14 @@ import dev.grapevine.wire.Fields;
 import java.nio.ByteBuffer;
 
 /**
- * Hashes effects to 64 bits: the kind, and all addresses, numbers, texts and bytes. Of an event or answer that is not
- * a record of plain values, only the class and what precedes the other value count. Not thread-safe.
+ * Hashes effects to 64 bits, covering their type and all addresses, numbers, strings and bytes. If an event or result
+ * contains an unsupported value, only what precedes that value is hashed. Not thread-safe.
  */
 public final class EffectHash {
     private final ValueWriter values = new ValueWriter();
     private final Fields written = Fields.growingWriter();
 
-    /** The hash of an effect. Does not move its buffers. */
+    /** Returns the hash of an effect. Does not move its buffers. */
     public long of(Effect effect) {
         return switch (effect) {
             case Effect.SendDatagram(Address to, ByteBuffer packet) -> ContentHash.of(address(to), packet);
@@ -30,8 +30,8 @@ public final class EffectHash {
         written.clear();
         try {
             values.write(effect, written);
-        } catch (UnsupportedValueException unknown) {
-            // What was written before that value counts, which includes the classes around it.
+        } catch (UnsupportedValueException e) {
+            // Hash what was written before that value, which includes the enclosing classes.
         }
         return ContentHash.of(written.asByteBuffer());
     }

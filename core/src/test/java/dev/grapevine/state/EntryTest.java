@@ -2,6 +2,7 @@ package dev.grapevine.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.core.TestRuns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -11,13 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The laws of merging, tested on entries that real nodes can produce. Every collection consists of entries. */
+/** The CRDT laws of merging, tested on entries that real nodes can produce. */
 class EntryTest {
     private static final List<Origin> ORIGINS = List.of(Origin.writer(1), Origin.writer(2), Origin.writer(3));
 
     static LongStream seeds() {
-        Long one = Long.getLong("grapevine.seed");
-        return one == null ? LongStream.range(0, 500) : LongStream.of(one);
+        return TestRuns.seeds(100, 500);
     }
 
     private static RandomGenerator random(long seed) {
@@ -44,10 +44,10 @@ class EntryTest {
                     ? nodes[node].context()
                     : states.get(random.nextInt(states.size())).context();
             nodes[node] = switch (random.nextInt(4)) {
-                case 0 -> nodes[node].removed(seen, ORIGINS.get(node), ++versions[node]);
+                case 0 -> nodes[node].afterDelete(seen, ORIGINS.get(node), ++versions[node]);
                 case 1 -> merge(nodes[node], nodes[random.nextInt(3)]);
                 default ->
-                    nodes[node].written(
+                    nodes[node].afterWrite(
                             seen,
                             new Sibling(
                                     ORIGINS.get(node), ++versions[node], random.nextInt(9), Value.of(new byte[] {1})));
@@ -77,39 +77,39 @@ class EntryTest {
 
     @Test
     void concurrentWritesAreSiblingsUntilAWriterHasSeenThem() {
-        Entry a =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
-        Entry b =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
+        Entry a = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry b = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(1), 1, 0, Value.of(new byte[] {2})));
         Entry both = merge(a, b);
         assertThat(both.siblings()).hasSize(2);
-        Entry replaced = both.written(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
+        Entry replaced = both.afterWrite(b.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {3})));
         assertThat(replaced.siblings()).extracting(Sibling::origin).containsExactly(ORIGINS.get(0), ORIGINS.get(2));
         assertThat(merge(replaced, both)).isEqualTo(replaced);
     }
 
     @Test
-    void aWriteSurvivesARemovalThatDidNotSeeIt() {
-        Entry a =
-                Entry.ABSENT.written(VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
-        Entry removed = a.removed(a.context(), ORIGINS.get(1), 1);
-        Entry rewritten = a.written(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
+    void aWriteSurvivesAConcurrentDelete() {
+        Entry a = Entry.ABSENT.afterWrite(
+                VersionVector.EMPTY, new Sibling(ORIGINS.get(0), 1, 0, Value.of(new byte[] {1})));
+        Entry removed = a.afterDelete(a.context(), ORIGINS.get(1), 1);
+        Entry rewritten = a.afterWrite(a.context(), new Sibling(ORIGINS.get(2), 1, 0, Value.of(new byte[] {2})));
         assertThat(merge(removed, a).isTombstone()).isTrue();
         assertThat(merge(removed, rewritten).siblings()).hasSize(1);
     }
 
     @Test
-    void theLargestHybridTimeIsTheLatest() {
+    void theHybridClockFollowsPeersButIgnoresTheFarFuture() {
         HybridClock slow = new HybridClock();
         HybridClock fast = new HybridClock();
         slow.wallClock(1_000_000);
         fast.wallClock(1_030_000);
         long first = fast.next();
-        slow.saw(first);
+        slow.observe(first);
         assertThat(slow.next()).isGreaterThan(first);
         fast.wallClock(9_000_000);
-        long absurd = fast.next();
-        slow.saw(absurd);
-        assertThat(slow.next()).isLessThan(absurd);
+        long farFuture = fast.next();
+        slow.observe(farFuture);
+        assertThat(slow.next()).isLessThan(farFuture);
     }
 }

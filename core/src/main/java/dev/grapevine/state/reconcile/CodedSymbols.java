@@ -31,22 +31,22 @@ public final class CodedSymbols {
     }
 
     /** Adds an id to symbol {@code at}, or removes it if {@code by} is -1. */
-    void add(int at, long id, int check, int by) {
-        sums[at - from] ^= id;
-        checks[at - from] ^= check;
-        counts[at - from] += by;
+    void add(int index, long id, int check, int sign) {
+        sums[index - from] ^= id;
+        checks[index - from] ^= check;
+        counts[index - from] += sign;
     }
 
     /** Adds those symbols of another set that lie in this range, or subtracts them if {@code by} is -1. */
-    void add(CodedSymbols others, int by) {
+    void add(CodedSymbols others, int sign) {
         int end = Math.min(from + size(), others.from + others.size());
-        for (int at = Math.max(from, others.from); at < end; at++) {
-            int i = at - others.from;
-            add(at, others.sums[i], others.checks[i], by * others.counts[i]);
+        for (int index = Math.max(from, others.from); index < end; index++) {
+            int i = index - others.from;
+            add(index, others.sums[i], others.checks[i], sign * others.counts[i]);
         }
     }
 
-    /** A copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
+    /** Returns a copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
     CodedSymbols part(int first, int count) {
         CodedSymbols part = new CodedSymbols(first, count);
         part.add(this, 1);
@@ -54,21 +54,21 @@ public final class CodedSymbols {
     }
 
     /**
-     * Passes the fields of each symbol. When this reads, these are the symbols {@code first..first+size-1} instead.
+     * Visits each symbol's fields. When reading, returns the symbols {@code first..first+size-1}.
      *
      * @param setSize number of ids in the set
      */
-    CodedSymbols pass(Fields f, int first, int size, int setSize) {
+    CodedSymbols visitFields(Fields f, int first, int size, int setSize) {
         f.require((ID_BYTES + 5L) * size);
-        CodedSymbols passed = f.isReading() ? new CodedSymbols(first, size) : this;
+        CodedSymbols visited = f.isReading() ? new CodedSymbols(first, size) : this;
         for (int i = 0; i < size; i++) {
-            passed.sums[i] = f.u48(passed.sums[i]);
-            passed.checks[i] = f.i32(passed.checks[i]);
+            visited.sums[i] = f.u48(visited.sums[i]);
+            visited.checks[i] = f.i32(visited.checks[i]);
             int expected = (int) (setSize / (1 + (first + i) / 2.0));
-            long off = f.signed(passed.counts[i] - expected);
-            f.check(off >= -expected && off <= setSize - expected);
-            passed.counts[i] = expected + (int) off;
+            long deviation = f.signed(visited.counts[i] - expected);
+            f.check(deviation >= -expected && deviation <= setSize - expected);
+            visited.counts[i] = expected + (int) deviation;
         }
-        return passed;
+        return visited;
     }
 }

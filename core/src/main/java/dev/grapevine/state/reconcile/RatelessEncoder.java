@@ -15,9 +15,9 @@ final class RatelessEncoder {
     private final int[] checks;
     private final long[] random;
     private final int[] next;
-    private int made;
+    private int produced;
 
-    /** @param ids not copied; must not change while this encoder is in use */
+    /** Creates an encoder. {@code ids} is not copied and must not change while it is in use. */
     RatelessEncoder(long[] ids) {
         this.ids = ids;
         this.checks = new int[ids.length];
@@ -30,23 +30,23 @@ final class RatelessEncoder {
         }
     }
 
-    /** Decides which symbols contain an id. */
+    /** Returns the hash that determines which symbols contain an id. */
     static long hash(long id) {
         return Hash.mix(id ^ 0x9E37_79B9_7F4A_7C15L);
     }
 
-    /** The checksum of an id with that hash. */
+    /** Returns the checksum of an id with that hash. */
     static int check(long hash) {
         return (int) (hash >>> 32) ^ (int) (hash * 0x9E37_79B9);
     }
 
-    /** An id's next random number after {@code random}. */
+    /** Returns an id's next random number after {@code random}. */
     static long nextRandom(long random) {
         return random * 0xDA94_2042_E4DD_58B5L + 0x9E37_79B9_7F4A_7C15L;
     }
 
     /**
-     * The next symbol after {@code index} that contains an id. The chance that none up to j does is (index + 1)(index +
+     * Returns the next symbol after {@code index} that contains an id. The chance that none up to j does is (index + 1)(index +
      * 2) / ((j + 1)(j + 2)). This method solves that for j with a random number in (0, 1].
      */
     static int nextIndex(int index, long random) {
@@ -56,20 +56,20 @@ final class RatelessEncoder {
         return after < Integer.MAX_VALUE ? (int) after : Integer.MAX_VALUE;
     }
 
-    /** Number of ids in the set. */
+    /** Returns the number of ids in the set. */
     int size() {
         return ids.length;
     }
 
-    /** Number of symbols so far, which is the index of the next one. */
-    int made() {
-        return made;
+    /** Returns the number of symbols so far, which is the index of the next one. */
+    int produced() {
+        return produced;
     }
 
-    /** The next {@code count} symbols. */
+    /** Returns the next {@code count} symbols. */
     CodedSymbols next(int count) {
-        CodedSymbols symbols = new CodedSymbols(made, count);
-        int end = Math.addExact(made, count);
+        CodedSymbols symbols = new CodedSymbols(produced, count);
+        int end = Math.addExact(produced, count);
         for (int i = 0; i < ids.length; i++) {
             int index = next[i];
             if (index >= end) continue;
@@ -84,11 +84,11 @@ final class RatelessEncoder {
             next[i] = index;
             random[i] = number;
         }
-        made = end;
+        produced = end;
         return symbols;
     }
 
-    /** Whether symbol {@code index} contains an id with that hash. */
+    /** Returns whether symbol {@code index} contains an id with that hash. */
     static boolean contains(long hash, int index) {
         int at = 0;
         long random = hash;

@@ -1,0 +1,68 @@
+package dev.grapevine.stack;
+
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Effect;
+import dev.grapevine.core.Effects;
+import dev.grapevine.core.Input;
+import dev.grapevine.membership.MembershipSettings;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.wire.MalformedPacketException.Reason;
+import java.nio.ByteBuffer;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.random.RandomGeneratorFactory;
+
+/** Sends a node an arbitrary body in a valid envelope, over UDP and TCP. The node must keep working. */
+class PacketFuzzTest {
+    private static final Address PEER = Address.ipv4(0x0A00_0002, 7946);
+    private static final long SECOND = 1_000_000_000L;
+
+    @FuzzTest(maxDuration = "1m")
+    void nodeSurvivesAnyPacketBody(byte[] body) {
+        if (body.length > 60_000) return;
+        MembershipSettings settings = MembershipSettings.of(Profile.LAN);
+        NodeMachine node = new NodeMachine(
+                NodeNet.settings("fuzz", "node", 1000, Address.ipv4(0x0A00_0001, 7946), null, 1, settings),
+                RandomGeneratorFactory.<SplittableGenerator>of("L64X128MixRandom")
+                        .create(1));
+        handle(node, new Input.Tick(), 0);
+        Envelope envelope = new Envelope("fuzz", null, 2);
+        ByteBuffer packet = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes() + body.length);
+        packet.putInt(envelope.overheadBytes() + body.length);
+        envelope.beginPacket(packet);
+        packet.put(body);
+        envelope.finishPacket(packet, FrameDecoder.HEADER_BYTES);
+        packet.flip();
+
+        handle(node, new Input.Datagram(PEER, packet.duplicate().position(FrameDecoder.HEADER_BYTES)), 1);
+        long bad = badPackets(node);
+        if (bad + node.goodPackets() != 1) throw new AssertionError("counted " + bad + "+" + node.goodPackets());
+        if (bad == 1 && node.membership().liveMembers() != 1)
+            throw new AssertionError("a bad packet changed the member table");
+        handle(node, new Input.StreamAccepted(-1, PEER), 2);
+        ByteBuffer firstFrame = ByteBuffer.allocate(FrameDecoder.HEADER_BYTES + envelope.overheadBytes());
+        firstFrame.putInt(envelope.overheadBytes());
+        envelope.beginPacket(firstFrame);
+        envelope.finishPacket(firstFrame, FrameDecoder.HEADER_BYTES);
+        handle(node, new Input.StreamBytes(-1, firstFrame.flip()), 3); // authenticates the stream
+        handle(node, new Input.StreamBytes(-1, packet), 3);
+        if (badPackets(node) != 2 * bad) throw new AssertionError("TCP and UDP validation differ");
+        for (int i = 1; i <= 20; i++) handle(node, new Input.Tick(), i * SECOND);
+    }
+
+    private static void handle(NodeMachine node, Input input, long nowNanos) {
+        Effects effects = new Effects();
+        node.handle(input, nowNanos, effects);
+        for (Effect effect : effects.list()) {
+            if (effect instanceof Effect.SendDatagram(Address to, ByteBuffer sent)
+                    && (!sent.hasRemaining() || to.port() == 0)) throw new AssertionError("cannot be sent: " + effect);
+        }
+    }
+
+    private static long badPackets(NodeMachine node) {
+        long sum = 0;
+        for (Reason reason : Reason.values()) sum += node.badPackets(reason);
+        return sum;
+    }
+}

@@ -1,0 +1,114 @@
+package dev.grapevine.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.state.Snapshot.Saved;
+import dev.grapevine.transfer.Content;
+import dev.grapevine.wire.MalformedPacketException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import java.util.random.RandomGeneratorFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests decoding of stored entries and of client-supplied causal contexts, including corrupt ones. */
+class StorageCodecTest {
+    private static final Origin A = Origin.writer(1);
+    private static final Origin B = Origin.writer(2);
+
+    private final RandomGenerator random =
+            RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", 7));
+
+    static List<Saved> entries() {
+        Sibling small = new Sibling(A, 3, 0, Value.of(new byte[] {1, 2}));
+        Sibling large = new Sibling(B, 5, 1L << 40, Value.of(new byte[5000]));
+        Value absent = Value.absent(Content.of(new byte[6000]).id());
+        Sibling delete = new Sibling(A, 6, 1L << 40, Value.DELETED);
+        return List.of(
+                saved(StateKey.shared("mö", "short"), Entry.side(small)),
+                saved(
+                        StateKey.shared("mx", "k"),
+                        new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
+                saved(StateKey.shared("lx", ""), new Entry(VersionVector.of(A, 6), List.of(delete))),
+                saved(
+                        StateKey.shared("sx", "gone"),
+                        new Entry(VersionVector.of(A, 6).with(B, 1), List.of())),
+                new Saved(
+                        StateKey.shared("mx", "in flight"),
+                        new Entry(VersionVector.of(A, 8), List.of(new Sibling(A, 8, 0, absent))),
+                        new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
+                new Saved(
+                        StateKey.shared("mx", "new"),
+                        new Entry(VersionVector.of(A, 9), List.of(new Sibling(A, 9, 0, absent))),
+                        Entry.ABSENT));
+    }
+
+    private static Saved saved(StateKey key, Entry entry) {
+        return new Saved(key, entry, entry);
+    }
+
+    /** Returns the same entry after it was stored and read again, with the bytes of its large values. */
+    static Saved read(Saved saved) {
+        List<StorageRecord> items = new ArrayList<>();
+        for (Sibling sibling : saved.known().siblings())
+            if (sibling.value().id() != null && sibling.value().isPresent())
+                items.add(new StorageRecord(
+                        StorageCodec.key(sibling.value().id()), sibling.value().bytes()));
+        items.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
+        StateLoader disk = new StateLoader("a");
+        disk.add(items, true);
+        assertThat(disk.isIntact()).isTrue();
+        return disk.snapshot().items().getFirst();
+    }
+
+    private byte[] corrupt(byte[] good) {
+        byte[] bad = Arrays.copyOf(good, random.nextInt(3) == 0 ? random.nextInt(good.length + 9) : good.length);
+        for (int flips = random.nextInt(5); flips > 0 && bad.length > 0; flips--)
+            bad[random.nextInt(Math.min(bad.length, 60))] =
+                    (byte) (random.nextInt(4) == 0 ? 0xFF : random.nextInt(256));
+        return bad;
+    }
+
+    @ParameterizedTest
+    @MethodSource("entries")
+    void anEntryRoundTripsAndACorruptOneIsRejected(Saved saved) {
+        byte[] key = StorageCodec.key(saved.key());
+        byte[] value = StorageCodec.value(saved);
+        assertThat(read(saved)).isEqualTo(saved);
+        int rejected = 0;
+        for (int i = 0; i < 20_000; i++) {
+            byte[] badKey = random.nextInt(4) == 0 ? corrupt(key) : key;
+            byte[] badValue = corrupt(value);
+            try {
+                Saved read = StorageCodec.entry(badKey, badValue, saved);
+                assertThat(StorageCodec.entry(StorageCodec.key(read.key()), StorageCodec.value(read), saved))
+                        .isEqualTo(read);
+            } catch (MalformedPacketException e) {
+                rejected++;
+            }
+        }
+        assertThat(rejected).isGreaterThan(5_000);
+    }
+
+    @Test
+    void aContextIsReadAsWrittenAndOtherBytesAreRejected() {
+        VersionVector context = VersionVector.of(A, 300).with(B, 1).with(new Origin("c", 1L << 40, true), 1L << 50);
+        byte[] good = context.bytes();
+        assertThat(VersionVector.of(good)).isEqualTo(context);
+        assertThat(VersionVector.of(VersionVector.EMPTY.bytes())).isEqualTo(VersionVector.EMPTY);
+        int rejected = 0;
+        for (int i = 0; i < 50_000; i++) {
+            try {
+                VersionVector read = VersionVector.of(corrupt(good));
+                assertThat(VersionVector.of(read.bytes())).isEqualTo(read);
+            } catch (IllegalArgumentException e) {
+                assertThat(e).hasMessage("invalid causal context");
+                rejected++;
+            }
+        }
+        assertThat(rejected).isGreaterThan(10_000);
+    }
+}

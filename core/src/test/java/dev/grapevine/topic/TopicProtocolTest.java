@@ -1,0 +1,587 @@
+package dev.grapevine.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.Address;
+import dev.grapevine.core.Guarantee;
+import dev.grapevine.membership.Evidence;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MembershipEvent.Kind;
+import dev.grapevine.membership.MembershipEvent.MemberChanged;
+import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Tags;
+import dev.grapevine.protocol.MemberSnapshot;
+import dev.grapevine.protocol.Protocol.Effect;
+import dev.grapevine.protocol.Protocol.Input;
+import dev.grapevine.protocol.ProtocolContext;
+import dev.grapevine.topic.TopicCommand.Published;
+import dev.grapevine.topic.TopicMessage.Ack;
+import dev.grapevine.topic.TopicMessage.Acked;
+import dev.grapevine.topic.TopicMessage.Announce;
+import dev.grapevine.topic.TopicMessage.Available;
+import dev.grapevine.topic.TopicMessage.Gone;
+import dev.grapevine.topic.TopicMessage.Inquire;
+import dev.grapevine.topic.TopicMessage.Payload;
+import dev.grapevine.topic.TopicMessage.Prune;
+import dev.grapevine.topic.TopicMessage.Report;
+import dev.grapevine.topic.TopicMessage.Urgency;
+import dev.grapevine.topic.TopicMessage.Want;
+import dev.grapevine.topic.TopicMessage.Watermark;
+import dev.grapevine.topic.TopicMessage.Watermarks;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests one input at a time on a node "a" with three neighbors B, C and D. Times are multiples of a round trip of 2
+ * ms: ack 10, retry 50, lazy 100 ms.
+ */
+class TopicProtocolTest {
+    private static final long MS = 1_000_000;
+    private static final long MINUTE = 60_000 * MS;
+    private static final Address A = Address.loopback(1);
+    private static final Address B = Address.loopback(2);
+    private static final Address C = Address.loopback(3);
+    private static final Address D = Address.loopback(4);
+    private static final byte[] BYTES = {1, 2, 3};
+    private static final PublisherId OTHER = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
+    private static final long KEY = OTHER.key();
+
+    /** A protocol context with a fixed time and member count. */
+    private record FixedContext(long nowNanos, int liveMembers) implements ProtocolContext {
+        @Override
+        public long epochMillis() {
+            return nowNanos / MS;
+        }
+
+        @Override
+        public Member self() {
+            return TopicProtocolTest.member(A, Status.ALIVE);
+        }
+
+        @Override
+        public @Nullable Member member(String name) {
+            return null;
+        }
+
+        @Override
+        public List<Address> samplePeers(int count) {
+            return List.of();
+        }
+
+        @Override
+        public MemberSnapshot snapshot() {
+            return MemberSnapshot.EMPTY;
+        }
+
+        @Override
+        public MemberSnapshot freshSnapshot() {
+            return MemberSnapshot.EMPTY;
+        }
+
+        @Override
+        public int maxDatagramBytes() {
+            return 1_200;
+        }
+    }
+
+    private TopicProtocol node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
+
+    @BeforeEach
+    void threeNeighbors() {
+        for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, 0);
+    }
+
+    private static Member member(Address address, Status status) {
+        return new Member(address.toString(), 1, 0, status, address, Tags.NONE, 1, 1);
+    }
+
+    private List<Effect<TopicMessage>> link(Address peer, Status status, long nowNanos) {
+        Evidence evidence = new Evidence(nowNanos, status, 0, "", List.of(), List.of(), 0, null, 0, "");
+        return handle(
+                new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member(peer, status), null, evidence)),
+                nowNanos);
+    }
+
+    /** Handles an input, followed by a tick as in a real node. */
+    private List<Effect<TopicMessage>> handle(Input<TopicMessage, TopicCommand> input, long nowNanos) {
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        node.handle(input, new FixedContext(nowNanos, 4), effects);
+        node.handle(new Input.Tick<>(), new FixedContext(nowNanos, 4), effects);
+        return effects;
+    }
+
+    private @Nullable Address parent() {
+        return node.context.logs.get(KEY).parent;
+    }
+
+    private List<Effect<TopicMessage>> tick(long nowNanos) {
+        return handle(new Input.Tick<>(), nowNanos);
+    }
+
+    private List<Effect<TopicMessage>> receive(Address from, TopicMessage message, long nowNanos) {
+        return handle(new Input.Received<>(from, message), nowNanos);
+    }
+
+    private static Effect<TopicMessage> send(Address to, TopicMessage message) {
+        return new Effect.Send<>(to, message);
+    }
+
+    private static Effect<TopicMessage> delivered(PublisherId publisher, long sequence, Address from, long nowNanos) {
+        return new Effect.Publish<>(
+                new TopicEvent.Delivered(publisher, sequence, BYTES, from, from.equals(A) ? 0 : 1, nowNanos));
+    }
+
+    private static Effect<TopicMessage> lost(PublisherId publisher, long first, long last) {
+        return new Effect.Publish<>(new TopicEvent.Lost(publisher, first, last));
+    }
+
+    private static List<Long> sequences(List<? extends Effect<TopicMessage>> effects) {
+        List<Long> delivered = new ArrayList<>();
+        for (Effect<TopicMessage> effect : effects)
+            if (effect instanceof Effect.Publish<TopicMessage>(TopicEvent.Delivered message))
+                delivered.add(message.sequence());
+        return delivered;
+    }
+
+    private static long completions(List<? extends Effect<TopicMessage>> effects) {
+        return effects.stream()
+                .filter(effect -> effect instanceof Effect.Complete)
+                .count();
+    }
+
+    private static Payload pushed(PublisherId publisher, long sequence) {
+        return new Payload(publisher.key(), publisher, sequence, 0, 0, false, BYTES, null);
+    }
+
+    private static Payload requested(PublisherId publisher, long sequence, int hops, int ageMillis) {
+        return new Payload(publisher.key(), publisher, sequence, hops, ageMillis, true, BYTES, null);
+    }
+
+    private static TopicMessage payload(long sequence, int hops) {
+        return new Payload(OTHER.key(), OTHER, sequence, hops, 0, false, BYTES, null);
+    }
+
+    private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
+        return new Announce(urgency, List.of(new Available(KEY, sequence, hops)));
+    }
+
+    private static TopicMessage ack(long publisher, long low) {
+        return new Ack(List.of(new Acked(publisher, low, List.of())));
+    }
+
+    private List<Effect<TopicMessage>> publish(Guarantee guarantee, byte[] bytes, long nowNanos) {
+        return handle(
+                new Input.CommandReceived<>(7, new TopicCommand.Publish("t", guarantee, 60_000, bytes)), nowNanos);
+    }
+
+    @Test
+    void theFirstMessageIsAnnouncedAndNotPushedWithoutAPlan() {
+        TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(LOCAL.key(), 1, 0)));
+        assertThat(publish(Guarantee.RELIABLE, BYTES, 5))
+                .containsExactly(
+                        new Effect.Complete<>(7, new Published(LOCAL, 1)),
+                        delivered(LOCAL, 1, A, 5),
+                        send(B, offer),
+                        send(C, offer),
+                        send(D, offer));
+        assertThat(receive(B, new Want(LOCAL.key(), 1, 1, true), 6))
+                .containsExactly(send(B, requested(LOCAL, 1, 0, 0)));
+        assertThat(node.context.neighbors)
+                .filteredOn(node.context.logs.get(LOCAL.key())::pushesTo)
+                .containsExactly(B);
+    }
+
+    @Test
+    void anAnnouncedMessageIsRequestedAtOnceByANodeWithoutAParent() {
+        assertThat(receive(B, announce(Urgency.LAZY, 1, 0), 1)).containsExactly(send(B, new Want(KEY, 1, 64, true)));
+        assertThat(receive(C, announce(Urgency.LAZY, 1, 0), 2)).isEmpty();
+        assertThat(receive(B, requested(OTHER, 1, 0, 0), 3))
+                .containsExactly(delivered(OTHER, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // C has it
+        assertThat(parent()).isEqualTo(B);
+        assertThat(receive(D, announce(Urgency.LAZY, 1, 3), 4)).isEmpty();
+    }
+
+    @Test
+    void aPushIsForwardedAndAckedInBatchesAndADuplicatePrunesItsLink() {
+        receive(B, payload(1, 0), 1);
+        receive(C, new Want(KEY, 1, 1, true), 2);
+        receive(D, new Prune(KEY), 2);
+        assertThat(receive(B, payload(2, 0), 2 * MS))
+                .containsExactly(delivered(OTHER, 2, B, 2 * MS), send(C, payload(2, 1)));
+        assertThat(receive(D, payload(2, 4), 2 * MS)).containsExactly(send(D, new Prune(KEY)));
+        assertThat(tick(11 * MS)).containsExactlyInAnyOrder(send(B, ack(KEY, 2)), send(D, ack(KEY, 2)));
+    }
+
+    @Test
+    void batchedMessagesShareAPacketAndCarryThePublisherIdOnce() {
+        receive(B, payload(1, 0), 0);
+        receive(C, new Want(KEY, 1, 1, true), 0);
+        receive(D, new Prune(KEY), 0);
+        receive(C, ack(KEY, 1), 0);
+        Payload second = new Payload(KEY, null, 2, 1, 0, false, BYTES, null);
+        assertThat(receive(B, payload(2, 0), 5 * MS)).contains(send(C, second));
+        assertThat(receive(B, payload(3, 0), 5 * MS + 1)).noneMatch(Effect.Send.class::isInstance);
+        assertThat(receive(B, payload(4, 0), 5 * MS + 2)).noneMatch(Effect.Send.class::isInstance);
+        assertThat(tick(6 * MS)).hasSize(2).allMatch(Effect.Send.class::isInstance);
+        // A node that has evicted the log sends a request, and the response carries the publisher id.
+        assertThat(receive(B, new Payload(7, null, 2, 1, 0, false, BYTES, null), 6 * MS))
+                .containsExactly(send(B, new Want(7, 2, 2, false)));
+    }
+
+    @Test
+    void anUnackedMessageIsAnnouncedAgainAndRequestedOnlyIfLost() {
+        receive(B, payload(1, 0), 1);
+        receive(C, new Want(KEY, 1, 1, true), 2);
+        receive(D, new Prune(KEY), 2);
+        receive(B, payload(2, 0), 3);
+        tick(11 * MS);
+        assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.ACK_NEEDED, 2, 1)));
+        assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS))
+                .containsExactly(send(C, requested(OTHER, 2, 1, 59)));
+        receive(C, ack(KEY, 2), 61 * MS);
+        assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("ACK_NEEDED"));
+    }
+
+    @Test
+    void aSecondAnnouncementOfAPushedMessageIsAckedImmediately() {
+        receive(B, payload(1, 0), 1);
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 1, 0), 2)).containsExactly(send(B, ack(KEY, 1)));
+        assertThat(receive(B, announce(Urgency.ACK_NEEDED, 2, 0), 3))
+                .containsExactly(send(B, new Want(KEY, 2, 2, false)));
+    }
+
+    @Test
+    void aGapIsRequestedFromTheParentAfterAMomentForReordering() {
+        receive(B, payload(1, 0), 0);
+        receive(B, payload(4, 0), 1);
+        assertThat(tick(1 + 5 * MS)).contains(send(B, new Want(KEY, 2, 3, false)));
+        assertThat(receive(B, requested(OTHER, 2, 0, 0), 7 * MS)).contains(delivered(OTHER, 2, B, 7 * MS));
+    }
+
+    @Test
+    void fifoMessagesWaitForTheirPredecessors() {
+        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        receive(B, pushed(fifo, 1), 0);
+        assertThat(receive(B, pushed(fifo, 3), 1)).noneMatch(effect -> effect instanceof Effect.Publish);
+        assertThat(receive(B, requested(fifo, 2, 0, 0), 2))
+                .startsWith(delivered(fifo, 2, B, 2), delivered(fifo, 3, B, 2));
+        assertThat(receive(C, pushed(fifo, 2), 3)).noneMatch(effect -> effect instanceof Effect.Publish);
+    }
+
+    @Test
+    void aNewcomerRequestsTheHistoryBeforeItDeliversInOrder() {
+        PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
+        assertThat(receive(B, pushed(fifo, 50), 0))
+                .contains(send(B, new Want(fifo.key(), 1, 49, false)))
+                .noneMatch(effect -> effect instanceof Effect.Publish);
+        receive(B, requested(fifo, 49, 0, 0), 1);
+        receive(B, new Gone(fifo, 47, 60_001, 0), 2); // published before this node joined: no loss
+        assertThat(receive(B, requested(fifo, 48, 0, 0), 3))
+                .noneMatch(effect -> effect.toString().contains("Lost"))
+                .satisfies(effects -> assertThat(sequences(effects)).containsExactly(48L, 49L, 50L));
+    }
+
+    @Test
+    void anExpiredMessageIsReportedAsLostUnlessItIsOlderThanThisNode() {
+        receive(B, payload(1, 0), 0);
+        receive(B, payload(10, 0), 2 * MINUTE);
+        assertThat(receive(B, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE + 1)).contains(lost(OTHER, 2, 9));
+        PublisherId earlier = new PublisherId("u", "o", 9, Guarantee.RELIABLE, 60_000);
+        receive(B, pushed(earlier, 5), 3 * MINUTE);
+        assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
+                .noneMatch(effect -> effect.toString().contains("Lost"));
+        PublisherId unclear =
+                new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
+        receive(B, pushed(unclear, 5), 3 * MINUTE + 2);
+        assertThat(receive(B, new Gone(unclear, 4, 70_000, 500_000), 3 * MINUTE + 3))
+                .contains(lost(unclear, 1, 4));
+    }
+
+    /** The member's clock was stepped forward by an hour, so it treated all messages as expired. */
+    @Test
+    void aWrongClockOfOneMemberHidesNoMessageThatOthersHave() {
+        receive(B, payload(1, 0), 0);
+        receive(B, payload(3, 0), 10_000 * MS);
+        assertThat(receive(C, new Gone(OTHER, 2, 5_000, 3_600_000), 10_001 * MS))
+                .noneMatch(effect -> effect instanceof Effect.Publish);
+        assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(OTHER, 2, D, 10_002 * MS));
+    }
+
+    /** The member was suspended for longer than nodes keep a log, or its clock is wrong. */
+    @Test
+    void aLossReportedByASuspendedMemberIsPublishedOnce() {
+        Gone gone = new Gone(OTHER, 1, 61_000, 3 * 86_400_000);
+        for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
+        assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(OTHER, 1, 1));
+        tick(10 * MINUTE + 2_000 * MS);
+        for (int i = 0; i < 3; i++)
+            assertThat(receive(B, gone, 11 * MINUTE)).noneMatch(effect -> effect instanceof Effect.Publish);
+    }
+
+    @Test
+    void anUnprovenLossIsAcceptedOnlyIfSeveralPeersAgree() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(B, new Gone(OTHER, TopicMessage.MAX_SEQUENCE, 61_000, 0), 2 * MINUTE))
+                .noneMatch(effect -> effect instanceof Effect.Publish);
+        receive(C, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE);
+        assertThat(receive(D, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE)).contains(lost(OTHER, 2, 9));
+        assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(OTHER, 10, B, 2 * MINUTE));
+    }
+
+    @Test
+    void falseClaimsOfManyMessagesHideNoLaterOnes() {
+        receive(B, payload(1, 0), 0);
+        for (Address peer : List.of(B, C, D))
+            receive(peer, new Gone(OTHER, TopicMessage.MAX_SEQUENCE, 61_000, 0), MINUTE);
+        assertThat(receive(B, payload(2, 0), MINUTE + 1)).contains(delivered(OTHER, 2, B, MINUTE + 1));
+        assertThat(receive(C, payload(2, 0), MINUTE + 2)).noneMatch(effect -> effect instanceof Effect.Publish);
+        assertThat(receive(B, payload(3, 0), MINUTE + 3)).contains(delivered(OTHER, 3, B, MINUTE + 3));
+    }
+
+    @Test
+    void aCopyExpiresWithItsMessageAndIsNeverDeliveredAgain() {
+        receive(B, payload(1, 0), 0);
+        receive(C, new Prune(KEY), 1);
+        receive(D, new Prune(KEY), 1);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE - 1_000 * MS))
+                .contains(send(C, requested(OTHER, 1, 1, 59_000)));
+        tick(MINUTE);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE))
+                .containsExactly(send(C, new Gone(OTHER, 1, 60_000, 0)));
+        // Another member retained it too long, because its host was suspended.
+        for (int i = 2; i < 1_000; i++)
+            assertThat(sequences(receive(C, requested(OTHER, 1, 1, 0), i * MINUTE)))
+                    .isEmpty();
+    }
+
+    @Test
+    void aNodeThatIsBehindRequestsTheMissingMessages() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(C, new Watermarks(List.of(new Watermark(KEY, 4))), 1_000 * MS))
+                .contains(send(C, new Want(KEY, 2, 4, false)));
+        assertThat(receive(D, new Watermarks(List.of(new Watermark(KEY, 4))), 1_001 * MS))
+                .isEmpty(); // C was asked just now
+    }
+
+    @Test
+    void aChildThatNeverAcksGetsAnnouncementsAndBlocksNoDelivery() {
+        receive(B, payload(1, 0), 0);
+        receive(C, new Want(KEY, 1, 1, true), 0);
+        receive(D, new Prune(KEY), 0);
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (int i = 2; i <= 600; i++) effects.addAll(receive(B, payload(i, 0), i));
+        effects.addAll(tick(5 * MS)); // the last ones wait for others to share their packet
+        assertThat(effects.stream().filter(effect -> effect.toString().contains("Payload[")))
+                .hasSize(512);
+        assertThat(sequences(effects)).hasSize(599);
+    }
+
+    @Test
+    void thePublisherWaitsForTheWindowAndIsRejectedWhenTheQueueIsFull() {
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
+        assertThat(completions(effects)).isEqualTo(1); // the first builds the tree
+        assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
+                .hasSize(99);
+        assertThat(effects.getLast().toString()).contains("the publish queue is full");
+        assertThat(completions(receive(B, new Want(LOCAL.key(), 1, 1, true), 1)))
+                .isEqualTo(256);
+        assertThat(completions(receive(B, ack(LOCAL.key(), 3), 2))).isEqualTo(2);
+    }
+
+    @Test
+    void membersReportAMessageOnlyWhenItsPublisherAsks() {
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, false));
+        threeNeighbors();
+        publish(Guarantee.RELIABLE, BYTES, 0);
+        assertThat(countDeliveries(10 * MS))
+                .containsExactly(
+                        new Effect.Complete<>(8, new TopicCommand.Delivery(1, 1, 4)),
+                        new Effect.Broadcast<>(new Inquire(LOCAL.key(), 1)));
+        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
+        receive(B, new Report(LOCAL.key(), 1), 11 * MS);
+        receive(C, new Report(LOCAL.key(), 999), 14 * MS); // it cannot have unpublished messages
+        assertThat(countDeliveries(15 * MS))
+                .containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
+    }
+
+    private List<Effect<TopicMessage>> countDeliveries(long nowNanos) {
+        return handle(new Input.CommandReceived<>(8, new TopicCommand.CountDeliveries(LOCAL, 1)), nowNanos);
+    }
+
+    @Test
+    void memoryIsBoundedUnderEndlessAnnouncementsAndPublishers() {
+        for (int i = 1; i <= 100_000; i++) receive(B, announce(Urgency.LAZY, i, 0), 0);
+        assertThat(tick(10_000 * MS)).hasSizeLessThanOrEqualTo(20_000);
+        int delivered = 0;
+        for (int i = 0; i < 12_000; i++) {
+            PublisherId many = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
+            Payload payload = new Payload(many.key(), many, 1, 0, 0, false, new byte[1000], null);
+            delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
+        }
+        assertThat(delivered).isEqualTo(12_000);
+        assertThat(node.context.logs.size()).isLessThanOrEqualTo((2 << 20) / 1_024);
+        assertThat(node.store.retainedBytes).isLessThanOrEqualTo(2 << 20);
+    }
+
+    @Test
+    void aNodeReplacesADeadParentWithANeighborThatIsNotBelowIt() {
+        receive(C, new Prune(KEY), 0);
+        receive(D, new Prune(KEY), 0);
+        receive(B, payload(1, 3), 0);
+        receive(C, announce(Urgency.LAZY, 1, 5), 1); // further from the publisher than this node: may be below it
+        receive(D, announce(Urgency.LAZY, 1, 3), 2);
+        assertThat(link(B, Status.FAILED, 3))
+                .contains(send(D, new Want(KEY, 2, 65, true)))
+                .noneMatch(effect -> effect.toString().contains("to=" + C));
+    }
+
+    private static final PublisherId BEST_EFFORT = new PublisherId("t", "o", 9, Guarantee.BEST_EFFORT, 0);
+
+    private static TopicMessage bestEffort(long sequence) {
+        return pushed(BEST_EFFORT, sequence);
+    }
+
+    @Test
+    void theFirstPushOfANewParentPrunesTheFormerOne() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(C, payload(2, 0), 1)).contains(send(B, new Prune(KEY)));
+        assertThat(parent()).isEqualTo(C);
+    }
+
+    @Test
+    void aNodeDeliversBestEffortMessagesFromAnySequenceOn() {
+        assertThat(receive(B, bestEffort(600), 0)).contains(delivered(BEST_EFFORT, 600, B, 0));
+        assertThat(receive(C, bestEffort(1), 1)).contains(delivered(BEST_EFFORT, 1, C, 1));
+        assertThat(receive(D, bestEffort(1), 2)).noneMatch(effect -> effect instanceof Effect.Publish);
+        // Earlier messages are not requested: only reliable topics need them.
+        assertThat(tick(30 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
+    }
+
+    @Test
+    void aNodeInformsItsParentOfABestEffortMessageFromAnotherPeer() {
+        receive(B, bestEffort(1), 0);
+        receive(C, new Prune(BEST_EFFORT.key()), 0);
+        receive(C, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 0))), 1);
+        tick(500 * MS);
+        assertThat(receive(C, requested(BEST_EFFORT, 2, 0, 0), 501 * MS))
+                .contains(send(B, new Announce(Urgency.LAZY, List.of(new Available(BEST_EFFORT.key(), 2, 1)))));
+    }
+
+    @Test
+    void aBestEffortPublisherWaitsForOccasionalAcks() {
+        PublisherId own = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
+        publish(Guarantee.BEST_EFFORT, BYTES, 0);
+        receive(B, new Want(own.key(), 1, 1, true), 0);
+        List<Effect<TopicMessage>> effects = new ArrayList<>();
+        for (int i = 0; i < 400; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
+        assertThat(completions(effects)).isEqualTo(256);
+        assertThat(completions(receive(B, ack(own.key(), 9), 2))).isEqualTo(8);
+        // Unacked messages eventually leave the window, so a publisher never blocks indefinitely.
+        assertThat(tick(401 * MS))
+                .noneMatch(effect -> effect.toString().contains("ACK_NEEDED"))
+                .satisfies(last -> assertThat(completions(last)).isEqualTo(136));
+    }
+
+    @Test
+    void aBestEffortAckCarriesTheHighestReceivedSequence() {
+        for (int i = 1; i <= 32; i++) if (i != 7) receive(B, bestEffort(i), i);
+        assertThat(tick(20 * MS)).noneMatch(effect -> effect.toString().contains("Ack["));
+        receive(B, bestEffort(33), 20 * MS);
+        assertThat(tick(31 * MS)).contains(send(B, ack(BEST_EFFORT.key(), 33)));
+    }
+
+    @Test
+    void aMessageThatIsRequestedTwiceInARowIsSentOnce() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 8 * MS))
+                .noneMatch(effect -> effect.toString().contains("Payload"));
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 30 * MS)).contains(send(C, requested(OTHER, 1, 1, 30)));
+    }
+
+    @Test
+    void aLargeMessageIsSentOnceForManyRequestsUnlessItsStreamBreaks() {
+        byte[] large = new byte[100_000];
+        receive(B, new Payload(OTHER.key(), OTHER, 1, 0, 0, false, large, null), 0);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
+                .noneMatch(effect -> effect.toString().contains("Payload"));
+        handle(new Input.StreamFailed<>(C), 2_001 * MS);
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 2_002 * MS))
+                .anyMatch(effect -> effect.toString().contains("Payload"));
+    }
+
+    @Test
+    void aNodeWaitsLongerIfPayloadsUsuallyFollowTheirAnnouncementsLate() {
+        receive(B, payload(1, 0), 0);
+        receive(C, announce(Urgency.LAZY, 2, 0), 0);
+        receive(
+                B,
+                new Payload(OTHER.key(), OTHER, 2, 0, 0, false, new byte[2_000], null),
+                300 * MS); // this long by stream
+        receive(C, announce(Urgency.LAZY, 3, 0), 301 * MS);
+        assertThat(tick(900 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
+        assertThat(tick(1_302 * MS)).contains(send(C, new Want(KEY, 3, 3, false)));
+    }
+
+    @Test
+    void aMissingMessageIsRequestedFromTheNearestHolderFirst() {
+        receive(B, payload(1, 0), 0);
+        handle(new Input.RttMeasured<>(member(C, Status.ALIVE), 40 * MS), 0);
+        handle(new Input.RttMeasured<>(member(D, Status.ALIVE), MS), 0);
+        receive(C, announce(Urgency.LAZY, 2, 0), 0);
+        receive(D, announce(Urgency.LAZY, 2, 0), 1);
+        assertThat(tick(400 * MS)).contains(send(D, new Want(KEY, 2, 2, false)));
+        assertThat(tick(420 * MS)).contains(send(C, new Want(KEY, 2, 2, false)));
+    }
+
+    @Test
+    void aLatePushOfAPrunedNeighborDoesNotMakeItTheParentAgain() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(C, payload(1, 0), 1)).contains(send(C, new Prune(KEY)));
+        assertThat(receive(C, payload(2, 0), 2))
+                .noneMatch(effect -> effect.toString().contains("Prune"));
+        assertThat(parent()).isEqualTo(B); // or no peer would push any more
+        receive(C, payload(3, 0), 100 * MS); // the prune was lost, so C continues to push
+        assertThat(parent()).isEqualTo(C);
+    }
+
+    @Test
+    void aParentThatOnlyAnnouncesGetsARequestToPush() {
+        receive(B, payload(1, 0), 0);
+        assertThat(receive(B, announce(Urgency.LAZY, 2, 0), 1)).contains(send(B, new Want(KEY, 2, 2, true)));
+    }
+
+    @Test
+    void aClockJumpCausesNoDuplicateDelivery() {
+        assertThat(receive(B, payload(1, 0), 0)).contains(delivered(OTHER, 1, B, 0));
+        handle(new Input.ClockJumped<>(3 * 86_400_000L * MS), 61_000 * MS);
+        tick(63_000 * MS);
+        assertThat(receive(C, payload(1, 0), 64_000 * MS)).noneMatch(effect -> effect instanceof Effect.Publish);
+    }
+
+    @Test
+    void anEarlyMemberRequestsTheBestEffortMessagesBeforeItsFirstUpToItsOwnStart() {
+        long start = 10_000 * MS;
+        node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
+        for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, start);
+        assertThat(receive(B, bestEffort(99), start + 2_000 * MS))
+                .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));
+        long key = BEST_EFFORT.key();
+        assertThat(tick(start + 2_006 * MS)).containsExactly(send(B, new Want(key, 98, 98, false)));
+        assertThat(receive(B, requested(BEST_EFFORT, 98, 0, 1_000), start + 2_007 * MS))
+                .contains(delivered(BEST_EFFORT, 98, B, start + 2_007 * MS));
+        assertThat(tick(start + 2_020 * MS)).contains(send(B, new Want(key, 82, 97, false)));
+        assertThat(receive(B, requested(BEST_EFFORT, 96, 0, 3_000), start + 2_021 * MS))
+                .noneMatch(effect -> effect instanceof Effect.Publish);
+        assertThat(receive(B, requested(BEST_EFFORT, 97, 0, 1_000), start + 2_022 * MS))
+                .contains(delivered(BEST_EFFORT, 97, B, start + 2_022 * MS));
+        assertThat(tick(start + 9_000 * MS))
+                .noneMatch(effect -> effect.toString().contains("Want"));
+    }
+}
