@@ -103,7 +103,7 @@ class BitcoinMachineTest {
         List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 1_200);
         mine(line.get(0), blocks);
         run(5);
-        assertThat(line).allMatch(it -> status(it).height() == 1_200);
+        assertThat(line).allMatch(host -> status(host).height() == 1_200);
         Host late = node(2);
         run(3);
         assertThat(status(late).tip()).isEqualTo(blocks.getLast().header().hash());
@@ -135,12 +135,12 @@ class BitcoinMachineTest {
         assertThat(status(small).height()).isEqualTo(3_000);
         assertThat(status(small).blockBytes())
                 .isEqualTo(blocks.subList(2_990, 3_000).stream()
-                        .mapToLong(it -> it.bytes(true).length)
+                        .mapToLong(stored -> stored.bytes(true).length)
                         .sum());
         ScriptedPeer scriptedPeer = scriptedPeer(1);
         assertThat(scriptedPeer.received(Message.Version.class))
                 .singleElement()
-                .matches(it -> it.services() == Peer.WITNESS);
+                .matches(remote -> remote.services() == Peer.WITNESS);
     }
 
     @Test
@@ -170,13 +170,13 @@ class BitcoinMachineTest {
         sim.command(all.get(3), new BitcoinCommand.Send(parent));
         sim.command(all.get(3), new BitcoinCommand.Send(child));
         run(120);
-        assertThat(all).allMatch(it -> status(it).mempoolSize() == 2);
+        assertThat(all).allMatch(host -> status(host).mempoolSize() == 2);
         assertThat(delivered[0]).isEqualTo(2 * 19); // once to each other node
         Block confirming = Fixtures.block(blocks.getLast().header(), 102, 0, List.of(parent, child));
         mine(all.get(19), List.of(confirming));
         run(5);
         assertThat(all)
-                .allMatch(it -> status(it).mempoolSize() == 0 && status(it).height() == 102);
+                .allMatch(host -> status(host).mempoolSize() == 0 && status(host).height() == 102);
         assertThat(events(BitcoinEvent.Misbehaved.class)).isEmpty();
     }
 
@@ -200,10 +200,10 @@ class BitcoinMachineTest {
         run(60);
         assertThat(nodes)
                 .allMatch(
-                        it -> status(it).tip().equals(longer.getLast().header().hash()));
+                        host -> status(host).tip().equals(longer.getLast().header().hash()));
         assertThat(status(nodes.get(0)).mempoolSize()).isEqualTo(1);
         assertThat(events(BitcoinEvent.TipChanged.class))
-                .anyMatch(it -> it.removed().size() == 1 && it.added() > 1);
+                .anyMatch(event -> event.removed().size() == 1 && event.added() > 1);
         assertThat(events(BitcoinEvent.Misbehaved.class)).isEmpty();
     }
 
@@ -220,7 +220,7 @@ class BitcoinMachineTest {
         assertThat(attacker.isOpen).isFalse();
         assertThat(events(BitcoinEvent.Misbehaved.class))
                 .singleElement()
-                .matches(it -> it.evidence().contains("repeated"));
+                .matches(event -> event.evidence().contains("repeated"));
         mine(node, List.of(three));
         assertThat(status(node).height()).isEqualTo(1);
     }
@@ -241,7 +241,7 @@ class BitcoinMachineTest {
         run(3);
         assertThat(scriptedPeer.isOpen).isTrue();
         assertThat(scriptedPeer.received(Message.GetData.class).stream()
-                        .mapToInt(it -> it.items().size())
+                        .mapToInt(message -> message.items().size())
                         .sum())
                 .isEqualTo(5_000);
         BitcoinPeer peer = status(node).peers().getFirst();
@@ -344,7 +344,7 @@ class BitcoinMachineTest {
         assertThat(attacker.isOpen).isFalse();
         assertThat(events(BitcoinEvent.RequestTimedOut.class))
                 .hasSize(2)
-                .allMatch(it -> it.peer().equals(address(1)));
+                .allMatch(event -> event.peer().equals(address(1)));
     }
 
     /** Without a validator, an invalid signature may cost one connection but never all of them. */
@@ -358,9 +358,9 @@ class BitcoinMachineTest {
         ScriptedPeer source = scriptedPeer(0);
         List<ScriptedPeer> canaries = List.of(scriptedPeer(0), scriptedPeer(0), scriptedPeer(0));
         sim.command(sim.hosts().get(1), ScriptedPeer.send(new Message.TransactionData(bad)));
-        sim.runUntil(() -> canaries.stream().anyMatch(it -> offered(it, bad)), Duration.ofSeconds(20));
+        sim.runUntil(() -> canaries.stream().anyMatch(candidate -> offered(candidate, bad)), Duration.ofSeconds(20));
         List<ScriptedPeer> first =
-                canaries.stream().filter(it -> offered(it, bad)).toList();
+                canaries.stream().filter(candidate -> offered(candidate, bad)).toList();
         assertThat(first).hasSize(1);
         Host canary = sim.hosts().get(2 + canaries.indexOf(first.getFirst()));
         sim.command(
@@ -370,21 +370,21 @@ class BitcoinMachineTest {
         sim.runFor(Duration.ofMillis(100));
         sim.crash(canary);
         run(60);
-        assertThat(canaries.stream().filter(it -> offered(it, bad))).hasSize(1);
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad))).hasSize(1);
         assertThat(events(BitcoinEvent.Rejected.class))
                 .singleElement()
-                .matches(it -> it.reason().contains("disconnected after receiving it"));
+                .matches(event -> event.reason().contains("disconnected after receiving event"));
         assertThat(source.isOpen).isTrue(); // one rejection proves nothing
 
         sim.command(sim.hosts().get(1), ScriptedPeer.send(new Message.TransactionData(good)));
         run(60);
-        assertThat(canaries.stream().filter(it -> offered(it, good))).hasSize(2); // the two remaining peers
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, good))).hasSize(2); // the two remaining peers
     }
 
     private static boolean offered(ScriptedPeer scriptedPeer, Transaction transaction) {
         return scriptedPeer.received(Message.Inv.class).stream()
-                .flatMap(it -> it.items().stream())
-                .anyMatch(it -> it.hash().equals(transaction.witnessId()));
+                .flatMap(message -> message.items().stream())
+                .anyMatch(item -> item.hash().equals(transaction.witnessId()));
     }
 
     /** Witnesses are malleable. If each variant took mempool space, removing one would not free it. */
@@ -418,7 +418,7 @@ class BitcoinMachineTest {
                 new Message.Inv(List.of(
                         new InventoryVector(InventoryVector.WTX, bad.witnessId())))); // colluding with the source
         run(14);
-        assertThat(canaries.stream().filter(it -> offered(it, bad))).hasSizeLessThan(2);
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad))).hasSizeLessThan(2);
     }
 
     @Test
@@ -451,8 +451,8 @@ class BitcoinMachineTest {
         List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 3);
         mine(node, blocks);
         ScriptedPeer source = scriptedPeer(0);
-        for (Block it : blocks) {
-            Transaction transaction = Fixtures.spend(it.transactions().getFirst(), 0, 1, 1_000);
+        for (Block mined : blocks) {
+            Transaction transaction = Fixtures.spend(mined.transactions().getFirst(), 0, 1, 1_000);
             ScriptedPeer canary = scriptedPeer(0);
             send(source, new Message.TransactionData(transaction));
             sim.runUntil(() -> offered(canary, transaction), Duration.ofSeconds(19));
@@ -509,7 +509,7 @@ class BitcoinMachineTest {
         mine(full, blocks);
         run(5);
         ScriptedPeer scriptedPeer = scriptedPeer(1);
-        for (Block it : blocks.subList(0, 10)) send(scriptedPeer, new Message.BlockData(it));
+        for (Block mined : blocks.subList(0, 10)) send(scriptedPeer, new Message.BlockData(mined));
         send(
                 scriptedPeer,
                 new Message.GetData(List.of(new InventoryVector(
@@ -617,7 +617,7 @@ class BitcoinMachineTest {
     void headerSyncResumesAfterTheSyncPeerCrashes() {
         List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 4_100);
         List<Host> full = List.of(node(), node());
-        for (Host it : full) mine(it, blocks);
+        for (Host host : full) mine(host, blocks);
         Host late = node(0, 1);
         List<Long> requested = new ArrayList<>(); // by stream
         sim.observe(new Observer() {
@@ -641,9 +641,9 @@ class BitcoinMachineTest {
         Chain chain = new Chain(BitcoinSettings.of(Network.REGTEST, address(0)).blocks(10, 1_000_000));
         List<Block> blocks = Fixtures.chain(GENESIS, 0, 0, 21);
         long now = blocks.getLast().header().time();
-        for (Block it : blocks.subList(0, 20)) chain.add(it.header(), now);
-        for (Block it : blocks.subList(11, 20))
-            assertThat(chain.store(chain.find(it.header().hash()), it)).isNull();
+        for (Block mined : blocks.subList(0, 20)) chain.add(mined.header(), now);
+        for (Block mined : blocks.subList(11, 20))
+            assertThat(chain.store(chain.find(mined.header().hash()), mined)).isNull();
         Header last = blocks.getLast().header();
         assertThat(chain.store(chain.add(last, now).entry(), blocks.getLast())).isNotNull();
         assertThat(chain.tip().header).isEqualTo(last);
@@ -655,8 +655,8 @@ class BitcoinMachineTest {
         node(0);
         for (int i = 0; i < 600; i++) {
             sim.runFor(Duration.ofMillis(100));
-            for (BitcoinPeer it : status(other).peers())
-                sim.command(other, new BitcoinCommand.Disconnect(it.address()));
+            for (BitcoinPeer remote : status(other).peers())
+                sim.command(other, new BitcoinCommand.Disconnect(remote.address()));
         }
         assertThat(events(BitcoinEvent.PeerConnected.class)).hasSizeBetween(6, 20); // both ends report
     }
@@ -756,6 +756,6 @@ class BitcoinMachineTest {
                             start.random()),
                     Duration.ofSeconds(20L * i));
         run(600);
-        assertThat(sim.hosts()).allMatch(it -> status(it).peers().size() >= 3);
+        assertThat(sim.hosts()).allMatch(host -> status(host).peers().size() >= 3);
     }
 }

@@ -65,7 +65,7 @@ class ClientOutputIT {
                 "query " + SHORT + " -no-ack load hi",
                 "query " + SHORT + " -format=json load hi",
                 "query " + SHORT + " -format=json -no-ack nohandler",
-                "query " + SHORT + " -node=nobody load",
+                "query " + SHORT + " -node=unknown load",
                 "query " + SHORT + " -node=alpha -tag role=^w load",
                 "query -timeout=bad foo",
                 "query -relay-factor=300 foo",

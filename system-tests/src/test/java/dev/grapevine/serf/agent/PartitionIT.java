@@ -75,14 +75,14 @@ class PartitionIT {
     @EnumSource
     void agentsFindEachOtherByMulticastDns(SerfProcess.Kind kind) throws Exception {
         SerfProcess first = lab.start(1, kind == REAL ? OURS : REAL, "first", "-discover=blue");
-        SerfProcess other = lab.start(2, OURS, "stranger", "-discover=green");
+        SerfProcess other = lab.start(2, OURS, "outsider", "-discover=green");
         SerfProcess second = lab.start(3, kind, "second", "-discover=blue");
         first.awaitAlive(2);
         second.awaitAlive(2);
         // Serf's first query may be lost, and it sends the next one a minute later.
         SerfProcess.await(
                 "discovery", TIMEOUT, () -> (first.output() + second.output()).contains("agent.mdns: Joined"));
-        assertThat(other.statuses()).containsOnlyKeys("stranger");
+        assertThat(other.statuses()).containsOnlyKeys("outsider");
     }
 
     @ParameterizedTest(name = "found by {0}")

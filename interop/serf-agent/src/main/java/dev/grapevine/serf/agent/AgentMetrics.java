@@ -27,7 +27,7 @@ final class AgentMetrics implements AutoCloseable {
             "packet_bytes_sent", "memberlist.udp.sent",
             "packet_bytes_received", "memberlist.udp.received",
             "stream_bytes_sent", "memberlist.tcp.sent",
-            "packets_rejected", "memberlist.udp.refused");
+            "packets_rejected", "memberlist.udp.rejected");
 
     private final List<StatsSink> sinks;
     private final String host;

@@ -115,7 +115,7 @@ class SerfNodeIT {
             assertThat(watcher.why("victim"))
                     .extracting(Evidence::status)
                     .containsExactly(Status.ALIVE, Status.SUSPECT, Status.FAILED);
-            assertThat(watcher.why("nobody")).isEmpty();
+            assertThat(watcher.why("unknown")).isEmpty();
         }
     }
 
