@@ -386,7 +386,7 @@ class AgentIT {
             assertThatThrownBy(() -> a.reload(settings)).isInstanceOf(IllegalArgumentException.class);
         }
         Settings invalidWeight = Settings.of(Map.of("services", List.of(fresh), "tags.weight", "2.5"), null, Map.of());
-        assertThatThrownBy(() -> a.reload(invalidWeight)).hasMessageContaining("the tag weight is a whole number");
+        assertThatThrownBy(() -> a.reload(invalidWeight)).hasMessageContaining("tag weight must be an integer");
         assertThatThrownBy(() -> Settings.of(Map.of("dns.ttl", "soon"), null, Map.of()))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(get(a, "/v1/agent/services").body()).contains("db").doesNotContain("fresh");

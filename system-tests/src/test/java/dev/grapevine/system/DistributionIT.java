@@ -39,10 +39,11 @@ class DistributionIT {
 
     @BeforeAll
     static void unpack() throws Exception {
-        Path archive = Distribution.home().resolveSibling("grapevine-" + Version.current() + ".tar.gz");
+        String name = "grapevine-" + ChildProcess.run(0, Distribution.process("--version")).split(" ", 3)[1];
+Path archive = Distribution.home().resolveSibling(name + ".tar.gz");
         Path parent = Files.createDirectory(directory.resolve("with a space"));
         ChildProcess.run(0, new ProcessBuilder("tar", "-xzf", archive.toString(), "-C", parent.toString()));
-        home = parent.resolve("grapevine-" + Version.current());
+        home = parent.resolve(name);
         ChildProcess.run(0, new ProcessBuilder("chmod", "-R", "a-w", home.toString()));
         filesAfterUnpacking = modificationTimes();
 

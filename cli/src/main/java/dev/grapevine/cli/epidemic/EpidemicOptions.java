@@ -22,7 +22,7 @@ final class EpidemicOptions {
 
     @Option(
             names = "--exchange",
-            paramLabel = "WAY",
+            paramLabel = "MODE",
             description = "push, pull or push-pull; the default fits the rule.")
     @Nullable
     String exchange;

@@ -1,0 +1,88 @@
+package dev.grapevine.cli.replay;
+
+import static org.awaitility.Awaitility.await;
+import java.util.SplittableRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.cli.Main;
+import dev.grapevine.membership.MembershipSettings.Profile;
+import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.sim.replay.NodeReplay;
+import dev.grapevine.sim.replay.Recording;
+import dev.grapevine.sim.replay.Replay;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Replays of replicated state repeat every effect, byte for byte, including those of state restored from disk. */
+class StateReplayIT {
+    private static final KeyFinder KEYS = KeyFinder.among(List.of());
+
+    private static void assertReplays(Path directory, int nodes) throws IOException {
+        List<Path> recordings = Recording.find(directory);
+        assertThat(recordings).hasSize(nodes);
+        for (Path path : recordings) {
+            Recording recording = Recording.open(path, KEYS);
+            Replay replay = new Replay(recording, NodeReplay.machine(recording.header(), KEYS));
+            replay.runUntil(Long.MAX_VALUE - 1);
+            assertThat(replay.difference()).isNull();
+            assertThat(replay.state()).isEqualTo(Replay.State.SAME);
+        }
+    }
+
+    @Test
+    void concurrentWritesToEveryTypeReplay(@TempDir Path directory) throws Exception {
+        List<Grapevine> nodes = new ArrayList<>();
+        try {
+            for (int i = 0; i < 4; i++) {
+                Grapevine.Builder builder = Grapevine.builder("node-" + i).profile(Profile.LOCAL).record(directory);
+                if (i > 0) builder.seeds(nodes.getFirst().address().toString());
+                // Packet loss makes the recordings contain repairs as well.
+                nodes.add(SocketWorld.own().withFilter(DatagramFilter.loss(0.1, new SplittableRandom(i))).start(builder::start));
+            }
+            for (int round = 0; round < 12; round++) for (Grapevine node : nodes) write(node, round);
+            await().atMost(Duration.ofMinutes(1)).until(() -> nodes.stream().allMatch(node -> node.state().counter("visits").value() == 48));
+        } finally {
+            nodes.forEach(Grapevine::kill);
+        }
+        assertReplays(directory, 4);
+    }
+
+    private static void write(Grapevine node, int round) {
+        String value = node.name() + "-" + round;
+        node.state().nodeState().put("load", value).join();
+        node.state().lwwMap("config").put("mode", value).join();
+        var carts = node.state().multiValueMap("carts");
+        (round % 4 == 3 ? carts.remove("cart", carts.get("cart")) : carts.put("cart", value, carts.get("cart"))).join();
+        var drained = node.state().set("drained");
+        (round % 3 == 2 ? drained.remove("rack") : drained.add("rack")).join();
+        node.state().counter("visits").add(1).join();
+    }
+
+    @Test
+    void aNodeThatRecoveredItsStateReplays(@TempDir Path directory) throws Exception {
+        for (int run = 0; run < 2; run++) {
+            try (Grapevine node = Grapevine.builder("a")
+                    .profile(Profile.LOCAL)
+                    .dataDirectory(directory.resolve("disk"))
+                    .record(directory.resolve("rec"))
+                    .start()) {
+                node.state().counter("visits").add(1).get(10, TimeUnit.SECONDS);
+                node.state()
+                        .multiValueMap("carts")
+                        .put("alice", "large ".repeat(1000))
+                        .get(10, TimeUnit.SECONDS);
+                assertThat(node.state().counter("visits").value()).isEqualTo(run + 1L);
+            }
+        }
+        assertReplays(directory.resolve("rec"), 2);
+    }
+}
