@@ -1,23 +1,20 @@
 package dev.grapevine.cli.replay;
 
-import static org.awaitility.Awaitility.await;
-import java.util.SplittableRandom;
-import java.time.Duration;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.cli.Main;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.sim.replay.NodeReplay;
 import dev.grapevine.sim.replay.Recording;
 import dev.grapevine.sim.replay.Replay;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,13 +40,18 @@ class StateReplayIT {
         List<Grapevine> nodes = new ArrayList<>();
         try {
             for (int i = 0; i < 4; i++) {
-                Grapevine.Builder builder = Grapevine.builder("node-" + i).profile(Profile.LOCAL).record(directory);
+                Grapevine.Builder builder =
+                        Grapevine.builder("node-" + i).profile(Profile.LOCAL).record(directory);
                 if (i > 0) builder.seeds(nodes.getFirst().address().toString());
                 // Packet loss makes the recordings contain repairs as well.
-                nodes.add(SocketWorld.own().withFilter(DatagramFilter.loss(0.1, new SplittableRandom(i))).start(builder::start));
+                nodes.add(SocketWorld.own()
+                        .withFilter(DatagramFilter.loss(0.1, new SplittableRandom(i)))
+                        .start(builder::start));
             }
             for (int round = 0; round < 12; round++) for (Grapevine node : nodes) write(node, round);
-            await().atMost(Duration.ofMinutes(1)).until(() -> nodes.stream().allMatch(node -> node.state().counter("visits").value() == 48));
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> nodes.stream()
+                            .allMatch(node -> node.state().counter("visits").value() == 48));
         } finally {
             nodes.forEach(Grapevine::kill);
         }
