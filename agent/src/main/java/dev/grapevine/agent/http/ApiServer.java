@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -36,6 +37,7 @@ public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final int ACCEPT_BACKLOG = 1_000;
     private static final int MAX_CONNECTIONS = 10_000;
+    private static final int MAX_IO_THREADS = 200;
     private static final int MAX_HEADER_BYTES = 32 * 1024;
 
     /**
@@ -90,9 +92,11 @@ public final class ApiServer implements AutoCloseable {
         config.startup.showOldJavalinVersionWarning = false;
         config.startup.startupWatcherEnabled = false;
         config.http.compressionStrategy = CompressionStrategy.NONE;
-        QueuedThreadPool threads = new QueuedThreadPool();
+        // These threads only accept and select. Jetty's default queue and reserved threads would start JMX as a side
+        // effect.
+        QueuedThreadPool threads = new QueuedThreadPool(MAX_IO_THREADS, 2, new LinkedBlockingQueue<>());
         threads.setName("http");
-        threads.setMinThreads(2);
+        threads.setReservedThreads(0);
         threads.setVirtualThreadsExecutor(requestThreads);
         config.jetty.threadPool = threads;
         config.jetty.addConnector((server, http) -> connector(server, http, channel, tls));

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.recording.KeyFinder;
+import dev.grapevine.runtime.DatagramFilter;
+import dev.grapevine.runtime.EventLoop;
+import dev.grapevine.runtime.SocketEnvironment;
 import dev.grapevine.sim.replay.NodeReplay;
 import dev.grapevine.sim.replay.Recording;
 import dev.grapevine.sim.replay.Replay;
@@ -38,13 +41,14 @@ class StateReplayIT {
     @Test
     void concurrentWritesToEveryTypeReplay(@TempDir Path directory) throws Exception {
         List<Grapevine> nodes = new ArrayList<>();
+        EventLoop loop = EventLoop.start("test");
         try {
             for (int i = 0; i < 4; i++) {
                 Grapevine.Builder builder =
                         Grapevine.builder("node-" + i).profile(Profile.LOCAL).record(directory);
                 if (i > 0) builder.seeds(nodes.getFirst().address().toString());
                 // Packet loss makes the recordings contain repairs as well.
-                nodes.add(SocketWorld.own()
+                nodes.add(SocketEnvironment.on(loop)
                         .withFilter(DatagramFilter.loss(0.1, new SplittableRandom(i)))
                         .start(builder::start));
             }
@@ -54,6 +58,7 @@ class StateReplayIT {
                             .allMatch(node -> node.state().counter("visits").value() == 48));
         } finally {
             nodes.forEach(Grapevine::kill);
+            loop.close();
         }
         assertReplays(directory, 4);
     }
