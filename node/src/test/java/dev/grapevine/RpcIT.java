@@ -40,8 +40,7 @@ class RpcIT {
             assertThatThrownBy(() -> a.rpc().request("b", "none", "").join())
                     .hasCauseInstanceOf(RpcException.class)
                     .hasMessageContaining("b has no such handler: none");
-            assertThatThrownBy(() -> a.rpc().request("c", "size", "").join())
-                    .hasMessageContaining("no member is called c");
+            assertThatThrownBy(() -> a.rpc().request("c", "size", "").join()).hasMessageContaining("unknown member: c");
         }
     }
 

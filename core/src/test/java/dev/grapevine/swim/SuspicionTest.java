@@ -28,7 +28,7 @@ class SuspicionTest {
     }
 
     @Test
-    void anArgumentOutOfRangeIsRefused() {
+    void anArgumentOutOfRangeIsRejected() {
         assertThatThrownBy(() -> Suspicion.timeoutNanos(-1, 3, MIN, MAX)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> Suspicion.timeoutNanos(0, -1, MIN, MAX)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> Suspicion.timeoutNanos(0, 3, 0, MAX)).isInstanceOf(IllegalArgumentException.class);
@@ -36,26 +36,26 @@ class SuspicionTest {
     }
 
     @Test
-    void eachAccuserCountsOnceUpToTheExpectedNumber() {
+    void eachReporterCountsOnceUpToTheExpectedNumber() {
         Suspicion suspicion = new Suspicion("a", 0, List.of());
         assertThat(suspicion.confirm("a", 2)).isFalse();
         assertThat(suspicion.confirm("b", 2)).isTrue();
         assertThat(suspicion.confirm("b", 2)).isFalse();
         assertThat(suspicion.confirm("c", 2)).isTrue();
         assertThat(suspicion.confirm("d", 2)).isFalse();
-        assertThat(suspicion.accuser()).isEqualTo("a");
+        assertThat(suspicion.reporter()).isEqualTo("a");
         assertThat(suspicion.confirmers()).containsExactly("b", "c");
         assertThat(suspicion.deadlineNanos(2, MIN, MAX)).isEqualTo(MIN);
     }
 
     @Test
-    void aSuspicionKeepsOnlyTheLastProbesThatFitAVerdict() {
+    void aSuspicionKeepsOnlyTheLastProbesThatFitInAFailureReport() {
         List<Observation> many = java.util.stream.LongStream.range(0, 18)
                 .mapToObj(i -> new Observation("a", ProbeType.UDP, "", ProbeResult.TIMEOUT, i, 1))
                 .toList();
         Suspicion suspicion = new Suspicion("a", 0, many);
         assertThat(suspicion.observations).isEqualTo(many.subList(12, 18));
-        suspicion.observed(many.subList(0, 1));
+        suspicion.addObservations(many.subList(0, 1));
         assertThat(suspicion.observations)
                 .hasSize(Message.FailureReport.MAX_PROBES)
                 .endsWith(many.getFirst());

@@ -214,7 +214,7 @@ class ClusterReplayTest {
                 .contains("The same, byte for byte, up to here")
                 .containsPattern("stopped +at input #")
                 .contains("node-5 failed")
-                .contains("accused by node-");
+                .contains("reported by node-");
         StringWriter never = new StringWriter();
         assertThat(run(never, "replay", folder.toString(), "--break", "failed:node-9"))
                 .isEqualTo(1);
@@ -239,7 +239,7 @@ class ClusterReplayTest {
                 .hasSize(5)
                 .anyMatch(line -> line.contains("are for one node, such as"))
                 .anyMatch(line -> line.contains("none does not exist"))
-                .anyMatch(line -> line.contains("words.gvr is no recording"));
+                .anyMatch(line -> line.contains("words.gvr is not a recording"));
         assertThatThrownBy(() -> ClusterReplay.of(Files.createDirectory(directory.resolve("empty")), KeyFinder.NONE))
                 .isInstanceOf(RecordingException.class)
                 .hasMessageContaining("holds no recording");

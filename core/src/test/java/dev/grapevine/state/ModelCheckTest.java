@@ -1,0 +1,318 @@
+package dev.grapevine.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.core.TestRuns;
+import dev.grapevine.state.DeltaPacker.Backlog;
+import dev.grapevine.state.StateMessage.Delta;
+import dev.grapevine.transfer.ContentId;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A bounded model checker. It explores every order in which three stores can write and delete two keys, send each other
+ * everything or one update, receive delayed and duplicated messages, run a full reconciliation, and collect tombstones
+ * while the others are unreachable. It uses small values, and large ones whose bytes arrive later. {@code
+ * -Dgrapevine.depth=7} searches deeper.
+ */
+class ModelCheckTest {
+    private static final int NODES = 3;
+    private static final int KEYS = 2;
+    private static final int MAX_WRITES = 3;
+    private static final int DEPTH = Integer.getInteger("grapevine.depth", TestRuns.size(4, 6));
+
+    /** A message between two stores that may arrive late and twice. */
+    private record Delayed(int to, List<Delta> deltas) {}
+
+    private static final class World {
+        final StateStore[] stores = new StateStore[NODES];
+        final Map<Sibling, Set<Long>> replaced = new HashMap<>(); // by which versions: origin × 1000 + version
+        final boolean large;
+        Delayed delayed = new Delayed(0, List.of());
+        int writes;
+        String trace = "";
+
+        World(boolean large) {
+            this.large = large;
+            for (int i = 0; i < NODES; i++) stores[i] = new StateStore(0);
+        }
+
+        World copy(String step) {
+            World copy = new World(large);
+            for (int i = 0; i < NODES; i++) copy.stores[i] = Stores.copy(stores[i], 0);
+            replaced.forEach((dot, by) -> copy.replaced.put(dot, new HashSet<>(by)));
+            copy.delayed = delayed;
+            copy.writes = writes;
+            copy.trace = trace + step;
+            return copy;
+        }
+
+        String state() {
+            StringBuilder text = new StringBuilder();
+            for (StateStore store : stores) {
+                text.append('|').append(dots(store.entries())).append(dots(store.pending));
+                TreeSet<String> logs = new TreeSet<>();
+                for (OriginLog log : store.logs.all()) logs.add(log.toString());
+                text.append(logs);
+            }
+            text.append(delayed.to);
+            for (Delta delta : delayed.deltas)
+                for (Segment segment : delta.segments()) {
+                    text.append(segment.origin()).append(segment.from()).append('-');
+                    text.append(segment.to()).append('-').append(segment.need());
+                    for (Segment.Item item : segment.items())
+                        text.append(item.key()).append(item.entry() == null ? "omitted" : dots(item.entry()));
+                }
+            return text.append(writes).toString();
+        }
+
+        private static String dots(Map<StateKey, Entry> entries) {
+            StringBuilder text = new StringBuilder();
+            entries.forEach((key, entry) -> text.append(key).append(dots(entry)));
+            return text.toString();
+        }
+
+        private static String dots(Entry entry) {
+            StringBuilder text = new StringBuilder().append(entry.context());
+            for (Sibling sibling : entry.siblings())
+                text.append(sibling.origin()).append(sibling.version());
+            return text.toString();
+        }
+    }
+
+    private static Origin origin(int node) {
+        return new Origin("n" + node, 1, true);
+    }
+
+    private static StateKey key(int key) {
+        return StateKey.shared("mx", "k" + key);
+    }
+
+    @ParameterizedTest(name = "large values: {0}")
+    @ValueSource(booleans = {false, true})
+    void everyInterleavingConvergesAndResurrectsNothing(boolean large) {
+        Deque<World> todo = new ArrayDeque<>();
+        Set<String> known = new HashSet<>();
+        World first = new World(large);
+        if (large) { // two of them already have one
+            write(first, 0, 0, true);
+            send(first.stores[0], first.stores[1], true);
+            fetch(first, 1);
+        }
+        todo.add(first);
+        int depthEnd = 1;
+        int checked = 0;
+        int depths = large ? DEPTH - 1 : DEPTH;
+        for (int depth = 0; depth <= depths && !todo.isEmpty(); depth++) {
+            int next = 0;
+            for (int i = 0; i < depthEnd; i++) {
+                World world = todo.poll();
+                if (world == null) break;
+                checked++;
+                check(world);
+                converge(world);
+                if (depth == depths) continue;
+                for (World after : steps(world)) {
+                    if (!known.add(after.state())) continue;
+                    todo.add(after);
+                    next++;
+                }
+            }
+            depthEnd = next;
+        }
+        assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
+    }
+
+    private static List<World> steps(World from) {
+        List<World> steps = new ArrayList<>();
+        for (int node = 0; node < NODES; node++) {
+            for (int key = 0; key < KEYS && from.writes < MAX_WRITES; key++) {
+                World written = from.copy(" n" + node + " writes k" + key);
+                write(written, node, key, true);
+                steps.add(written);
+                Entry entry = from.stores[node].get(key(key));
+                if (entry == null || entry.isTombstone()) continue;
+                World removed = from.copy(" n" + node + " removes k" + key);
+                write(removed, node, key, false);
+                steps.add(removed);
+            }
+            for (int other = 0; other < NODES; other++) {
+                if (other == node) continue;
+                for (boolean complete : new boolean[] {true, false}) {
+                    World sent = from.copy(
+                            " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other);
+                    send(sent.stores[node], sent.stores[other], complete);
+                    steps.add(sent);
+                }
+                List<Delta> several = pack(from.stores[node], from.stores[other], 48, 1 << 20);
+                if (several.size() > 1) {
+                    World last = from.copy(" n" + node + " sends to n" + other + " and only the last message arrives");
+                    apply(several.subList(several.size() - 1, several.size()), last.stores[other]);
+                    steps.add(last);
+                }
+                List<Delta> packed = pack(from.stores[node], from.stores[other], 256, 1);
+                if (from.delayed.deltas.isEmpty() && !packed.isEmpty()) {
+                    World later = from.copy(" n" + node + " sends n" + other + " a delayed message");
+                    later.delayed = new Delayed(other, packed);
+                    steps.add(later);
+                }
+                if (!mayHaveGap(from.stores[other])) continue;
+                World compared = from.copy(" n" + other + " compares with n" + node);
+                reconcile(compared.stores[node], compared.stores[other]);
+                steps.add(compared);
+            }
+            if (from.delayed.to == node && !from.delayed.deltas.isEmpty()) {
+                World received = from.copy(" n" + node + " receives the delayed message");
+                apply(received.delayed.deltas, received.stores[node]);
+                steps.add(received);
+            }
+            if (!from.stores[node].pending.isEmpty()) {
+                World arrived = from.copy(" n" + node + " gets the bytes");
+                fetch(arrived, node);
+                steps.add(arrived);
+            }
+            if (!from.stores[node].collector.isEmpty()) {
+                World collected = from.copy(" n" + node + " collects tombstones while isolated");
+                collected.stores[node].collector.collect(from.stores[node].collector.cut(100));
+                steps.add(collected);
+            }
+        }
+        return steps;
+    }
+
+    private static void write(World world, int node, int key, boolean value) {
+        StateStore store = world.stores[node];
+        Entry before = store.get(key(key));
+        byte[] bytes = new byte[world.large ? Value.INLINE_BYTES + 1 : 1];
+        bytes[0] = (byte) world.writes;
+        long version = value
+                ? store.put(origin(node), key(key), null, Value.of(bytes), 0)
+                : store.remove(origin(node), key(key), null);
+        if (before != null)
+            for (Sibling sibling : before.siblings())
+                world.replaced
+                        .computeIfAbsent(sibling, absent -> new HashSet<>())
+                        .add(node * 1000L + version);
+        world.writes++;
+    }
+
+    private static void send(StateStore from, StateStore to, boolean complete) {
+        for (OriginLog log : from.logs.all()) {
+            OriginLog remoteLog = to.logs.get(log.origin);
+            long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
+            if (peerVersion >= log.collected || peerVersion >= log.clock) continue;
+            reconcile(from, to);
+            return;
+        }
+        if (!apply(complete ? pack(from, to, 1 << 20, 1 << 20) : pack(from, to, 256, 1), to)) reconcile(from, to);
+    }
+
+    private static List<Delta> pack(StateStore from, StateStore to, int messageBytes, int budgetBytes) {
+        List<Backlog> backlogs = new ArrayList<>();
+        for (OriginLog log : from.logs.all()) {
+            OriginLog remoteLog = to.logs.get(log.origin);
+            long peerVersion = remoteLog == null ? 0 : remoteLog.clock;
+            if (log.clock > peerVersion || log.hasBeyond())
+                backlogs.add(new Backlog(log, Math.min(peerVersion, log.clock)));
+        }
+        if (backlogs.isEmpty()) return List.of();
+        List<Delta> decoded = new ArrayList<>(); // in encoded form, without large values
+        DeltaPacker packer = new DeltaPacker(from, messageBytes, false);
+        packer.pack(backlogs, budgetBytes);
+        for (StateMessage.Encoded encoded : packer.packed())
+            decoded.add((Delta) StateMessage.decode(ByteBuffer.wrap(encoded.bytes())));
+        return decoded;
+    }
+
+    /** Applies deltas. Returns false if the store learns that it missed collected tombstones. */
+    private static boolean apply(List<Delta> deltas, StateStore to) {
+        boolean missed = false;
+        for (Delta delta : deltas) {
+            Set<StateKey> sent = new HashSet<>();
+            for (Segment segment : delta.segments()) {
+                missed |= segment.collected() > to.logs.of(segment.origin()).complete;
+                to.apply(segment, sent);
+            }
+        }
+        return !missed;
+    }
+
+    /** Applies the outcome of a {@link FullReconciliation}. */
+    private static void reconcile(StateStore from, StateStore to) {
+        VersionVector completed = from.logs.vector(Set.of(), log -> log.complete);
+        TreeSet<StateKey> keys = new TreeSet<>();
+        for (StateStore replica : List.of(from, to)) {
+            keys.addAll(replica.entries().keySet());
+            keys.addAll(replica.pending.keySet());
+        }
+        for (StateKey key : keys) to.reset(key, withoutBytes(from.known(key)), completed);
+        to.finishReset(completed, from.logs.vector(Set.of(), log -> log.collected));
+    }
+
+    private static Entry withoutBytes(Entry entry) {
+        List<Sibling> siblings = new ArrayList<>();
+        for (Sibling sibling : entry.siblings()) {
+            Value value = sibling.value();
+            if (value.id() != null) value = Value.absent(value.id());
+            siblings.add(new Sibling(sibling.origin(), sibling.version(), sibling.timestamp(), value));
+        }
+        return new Entry(entry.context(), siblings);
+    }
+
+    private static void fetch(World world, int node) {
+        for (ContentId missing : world.stores[node].largeValues.missing())
+            for (StateStore replica : world.stores) {
+                Value value = replica.largeValues.get(missing);
+                if (value != null) world.stores[node].onValueArrived(missing, value);
+            }
+    }
+
+    private static boolean mayHaveGap(StateStore store) {
+        for (OriginLog log : store.logs.all()) if (log.mayHaveGap()) return true;
+        return false;
+    }
+
+    private static void check(World world) {
+        for (StateStore store : world.stores) {
+            for (Entry entry : store.entries().values())
+                for (Sibling sibling : entry.siblings())
+                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
+                        if (store.visibleVersion(origin((int) (by / 1000))) >= by % 1000)
+                            throw new AssertionError(
+                                    sibling.origin() + ":" + sibling.version() + " was resurrected:" + world.trace);
+            for (Entry entry : store.pending.values())
+                for (Sibling sibling : entry.siblings())
+                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
+                        if (store.logs.of(origin((int) (by / 1000))).complete >= by % 1000)
+                            throw new AssertionError(
+                                    sibling.origin() + ":" + sibling.version() + " is known again:" + world.trace);
+        }
+    }
+
+    private static void converge(World from) {
+        World world = from.copy("; then");
+        for (int round = 0; round < 4; round++)
+            for (int a = 0; a < NODES; a++)
+                for (int b = 0; b < NODES; b++) {
+                    if (a == b) continue;
+                    send(world.stores[a], world.stores[b], true);
+                    if (mayHaveGap(world.stores[b])) reconcile(world.stores[a], world.stores[b]);
+                    fetch(world, b);
+                }
+        check(world);
+        for (StateStore store : world.stores)
+            if (store.contentHash() != world.stores[0].contentHash()
+                    || store.logs.hash() != world.stores[0].logs.hash())
+                throw new AssertionError("did not converge:" + from.trace + "\n" + world.state());
+    }
+}
