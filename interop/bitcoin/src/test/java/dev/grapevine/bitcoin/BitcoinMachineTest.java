@@ -176,7 +176,8 @@ class BitcoinMachineTest {
         mine(all.get(19), List.of(confirming));
         run(5);
         assertThat(all)
-                .allMatch(host -> status(host).mempoolSize() == 0 && status(host).height() == 102);
+                .allMatch(
+                        host -> status(host).mempoolSize() == 0 && status(host).height() == 102);
         assertThat(events(BitcoinEvent.Misbehaved.class)).isEmpty();
     }
 
@@ -199,8 +200,8 @@ class BitcoinMachineTest {
         sim.network().heal(cut);
         run(60);
         assertThat(nodes)
-                .allMatch(
-                        host -> status(host).tip().equals(longer.getLast().header().hash()));
+                .allMatch(host ->
+                        status(host).tip().equals(longer.getLast().header().hash()));
         assertThat(status(nodes.get(0)).mempoolSize()).isEqualTo(1);
         assertThat(events(BitcoinEvent.TipChanged.class))
                 .anyMatch(event -> event.removed().size() == 1 && event.added() > 1);
@@ -370,7 +371,8 @@ class BitcoinMachineTest {
         sim.runFor(Duration.ofMillis(100));
         sim.crash(canary);
         run(60);
-        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad))).hasSize(1);
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad)))
+                .hasSize(1);
         assertThat(events(BitcoinEvent.Rejected.class))
                 .singleElement()
                 .matches(event -> event.reason().contains("disconnected after receiving event"));
@@ -378,7 +380,8 @@ class BitcoinMachineTest {
 
         sim.command(sim.hosts().get(1), ScriptedPeer.send(new Message.TransactionData(good)));
         run(60);
-        assertThat(canaries.stream().filter(candidate -> offered(candidate, good))).hasSize(2); // the two remaining peers
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, good)))
+                .hasSize(2); // the two remaining peers
     }
 
     private static boolean offered(ScriptedPeer scriptedPeer, Transaction transaction) {
@@ -418,7 +421,8 @@ class BitcoinMachineTest {
                 new Message.Inv(List.of(
                         new InventoryVector(InventoryVector.WTX, bad.witnessId())))); // colluding with the source
         run(14);
-        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad))).hasSizeLessThan(2);
+        assertThat(canaries.stream().filter(candidate -> offered(candidate, bad)))
+                .hasSizeLessThan(2);
     }
 
     @Test
