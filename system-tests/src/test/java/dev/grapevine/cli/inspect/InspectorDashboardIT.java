@@ -28,34 +28,34 @@ import redis.clients.jedis.Jedis;
 /** An inspector serves the agent's dashboard, live and as a report file. */
 @Timeout(120)
 class InspectorDashboardIT {
-    private static InspectionSnapshot view(MemberInfo... members) {
+    private static InspectionSnapshot snapshotOf(MemberInfo... members) {
         return new InspectionSnapshot("Serf", "10.0.0.1:1", List.of(members), List.of(), List.of(), List.of());
     }
 
-    private static MemberInfo seen(String name, String status, String role) {
+    private static MemberInfo member(String name, String status, String role) {
         return new MemberInfo(name, "10.0.0.1:1", status, Map.of("role", role));
     }
 
     @Test
-    void aBrowserShowsARealClusterLiveAndFromAReport(@TempDir Path folder) throws Exception {
-        Path report = folder.resolve("report.html");
-        try (RedisServers lab = new RedisServers();
+    void aBrowserShowsARealClusterLiveAndFromAReport(@TempDir Path directory) throws Exception {
+        Path report = directory.resolve("report.html");
+        try (RedisServers servers = new RedisServers();
                 Chromium browser = new Chromium()) {
-            List<Jedis> masters = lab.cluster();
+            List<Jedis> masters = servers.cluster();
             String first = RedisServers.addressOf(masters.get(0)).toString();
             String victim = RedisServers.addressOf(masters.get(1)).toString();
             try (RunningInspector inspector = new RunningInspector("redis", first, "--report", report.toString())) {
                 browser.page().navigate(inspector.address + "/");
                 browser.awaitText("#members", "slots=5000-9999");
                 browser.awaitText("#views-hint", "All 3 responding members");
-                lab.kill(masters.get(1));
+                servers.kill(masters.get(1));
                 browser.awaitText("#events", victim + " failed");
                 browser.awaitText("#views", "failed");
                 browser.awaitText("#unreachable", victim);
                 browser.awaitText("#warnings", "Uncovered: slots 5000-9999");
                 assertThat(browser.sections())
                         .containsExactly("warnings-part", "members-part", "events-part", "views-part");
-                lab.kill(masters.get(0));
+                servers.kill(masters.get(0));
                 browser.awaitText("#error", first);
             }
             browser.page().navigate(report.toUri().toString());
@@ -65,7 +65,7 @@ class InspectorDashboardIT {
             browser.awaitText("#why", "lists it as failed");
 
             String hostile = "</script><b>?%/x";
-            List<MemberInfo> many = new ArrayList<>(List.of(seen(hostile, "failed", "web")));
+            List<MemberInfo> many = new ArrayList<>(List.of(member(hostile, "failed", "web")));
             for (int i = 1; i < 1_000; i++)
                 many.add(new MemberInfo("m" + i, "10.0.0.1:" + i, "alive", Map.of(), i / 9.0));
             List<MemberView> views = List.of(MemberView.of("m1", Map.of(hostile, "failed")));
@@ -84,19 +84,20 @@ class InspectorDashboardIT {
     }
 
     @Test
-    void thePortHasTheRulesOfAnAgent() throws Exception {
+    void enforcesTheSameAccessRulesAsTheAgent() throws Exception {
         InspectorApi api = new InspectorApi();
         assertThatThrownBy(() -> api.listen(new InetSocketAddress("0.0.0.0", 0), Map.of()))
                 .hasMessageContaining("GRAPEVINE_HTTP_TOKEN");
-        try (ApiServer port = api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
-            HttpRequest.Builder stranger = HttpRequest.newBuilder(URI.create(port.address() + "/v1/members"));
-            HttpRequest.Builder user = stranger.copy().header("X-Consul-Token", "t");
+        try (ApiServer server =
+                api.listen(new InetSocketAddress("127.0.0.1", 0), Map.of("GRAPEVINE_HTTP_TOKEN", "t"))) {
+            HttpRequest.Builder anonymous = HttpRequest.newBuilder(URI.create(server.address() + "/v1/members"));
+            HttpRequest.Builder user = anonymous.copy().header("X-Consul-Token", "t");
             assertThat(status(user))
                     .as("no empty list before the first snapshot")
                     .isEqualTo(503);
-            api.update(view(seen("a", "alive", "web")));
+            api.update(snapshotOf(member("a", "alive", "web")));
             assertThat(status(user)).isEqualTo(200);
-            assertThat(status(stranger)).isEqualTo(403);
+            assertThat(status(anonymous)).isEqualTo(403);
             assertThat(status(user.copy().header("Origin", "http://elsewhere.example")))
                     .isEqualTo(403);
             assertThat(status(user.copy().POST(BodyPublishers.noBody()))).isEqualTo(405);
@@ -110,15 +111,15 @@ class InspectorDashboardIT {
     }
 
     @Test
-    void whatDiffersBetweenTwoLooksBecomesAnEvent() throws Exception {
-        ArrayDeque<InspectionSnapshot> looks = new ArrayDeque<>(List.of(
-                view(seen("a", "alive", "web"), seen("b", "suspect", "web"), seen("c", "failed", "web")),
-                view(seen("a", "alive", "db"), seen("b", "alive", "web"), seen("d", "alive", "web"))));
-        SnapshotDiff differences = new SnapshotDiff(looks::remove);
+    void differencesBetweenSnapshotsBecomeEvents() throws Exception {
+        ArrayDeque<InspectionSnapshot> snapshots = new ArrayDeque<>(List.of(
+                snapshotOf(member("a", "alive", "web"), member("b", "suspect", "web"), member("c", "failed", "web")),
+                snapshotOf(member("a", "alive", "db"), member("b", "alive", "web"), member("d", "alive", "web"))));
+        SnapshotDiff differences = new SnapshotDiff(snapshots::remove);
         assertThat(differences.snapshot().events()).isEmpty();
         List<ClusterEvent> events = differences.snapshot().events();
         assertThat(events)
-                .extracting(each -> each.subject() + " " + each.kind())
+                .extracting(event -> event.subject() + " " + event.kind())
                 .containsExactly("a updated", "b refuted", "d joined", "c reaped");
         assertThat(events.getFirst().evidence()).containsExactly("role was 'web', now 'db'");
     }

@@ -36,7 +36,7 @@ class AgentParityIT {
     private static final String KEY2 = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
     @AutoClose
-    private final LoopbackAgents lab = new LoopbackAgents();
+    private final LoopbackAgents fixture = new LoopbackAgents();
 
     private static SerfProcess.Kind other(SerfProcess.Kind kind) {
         return kind == REAL ? OURS : REAL;
@@ -53,9 +53,9 @@ class AgentParityIT {
     @CsvSource({"OURS, 2", "OURS, 3", "OURS, 4", "REAL, 2", "REAL, 3", "REAL, 4"})
     @Execution(ExecutionMode.CONCURRENT)
     void olderProtocolsMixWithTheNewest(SerfProcess.Kind old, int protocol) throws Exception {
-        SerfProcess newest = lab.start(other(old), "newest", "-tag=role=db");
-        SerfProcess oldest =
-                lab.start(old, "oldest", "-protocol=" + protocol, "-tag=role=web", "-tag=dc=1", "-join=" + lab.ip(1));
+        SerfProcess newest = fixture.start(other(old), "newest", "-tag=role=db");
+        SerfProcess oldest = fixture.start(
+                old, "oldest", "-protocol=" + protocol, "-tag=role=web", "-tag=dc=1", "-join=" + fixture.ip(1));
         newest.awaitAlive(2);
         oldest.awaitAlive(2);
         // Protocol 2 only supports the role tag.
@@ -74,8 +74,8 @@ class AgentParityIT {
     @ValueSource(strings = {"wan", "local"})
     @Execution(ExecutionMode.CONCURRENT)
     void otherProfilesJoinAndSendEvents(String profile) throws Exception {
-        SerfProcess real = lab.start(REAL, "real", "-profile=" + profile);
-        SerfProcess ours = lab.start(OURS, "ours", "-profile=" + profile, "-join=" + lab.ip(1));
+        SerfProcess real = fixture.start(REAL, "real", "-profile=" + profile);
+        SerfProcess ours = fixture.start(OURS, "ours", "-profile=" + profile, "-join=" + fixture.ip(1));
         real.awaitAlive(2);
         ours.awaitAlive(2);
         try (RpcClient stream = real.client();
@@ -91,18 +91,18 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void signalSettingsAreHonored(SerfProcess.Kind kind) throws Exception {
-        SerfProcess watcher = lab.start(other(kind), "watcher", "-profile=local");
-        Path leaveConfig = Files.writeString(lab.folder.resolve("polite.json"), "{\"leave_on_terminate\": true}");
+        SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
+        Path leaveConfig = Files.writeString(fixture.folder.resolve("polite.json"), "{\"leave_on_terminate\": true}");
         SerfProcess agent =
-                lab.start(kind, "agent", "-profile=local", "-config-file=" + leaveConfig, "-join=" + lab.ip(1));
+                fixture.start(kind, "agent", "-profile=local", "-config-file=" + leaveConfig, "-join=" + fixture.ip(1));
         watcher.awaitAlive(2);
         agent.signal("TERM");
         assertThat(agent.awaitExit()).isZero();
         watcher.awaitStatus("agent", "left", TIMEOUT);
         Path skipLeaveConfig =
-                Files.writeString(lab.folder.resolve("rude.json"), "{\"skip_leave_on_interrupt\": true}");
-        SerfProcess again = lab.startAt(
-                2, kind, "agent", "-profile=local", "-config-file=" + skipLeaveConfig, "-join=" + lab.ip(1));
+                Files.writeString(fixture.folder.resolve("rude.json"), "{\"skip_leave_on_interrupt\": true}");
+        SerfProcess again = fixture.startAt(
+                2, kind, "agent", "-profile=local", "-config-file=" + skipLeaveConfig, "-join=" + fixture.ip(1));
         watcher.awaitStatus("agent", "alive", TIMEOUT);
         again.signal("INT");
         assertThat(again.awaitExit()).isEqualTo(1);
@@ -112,8 +112,8 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void anInterruptDoesNotWaitForARunningJoin() throws Exception {
-        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName(lab.ip(2)))) {
-            SerfProcess agent = lab.launch(OURS, "agent", "-join=" + lab.ip(2) + ":" + silent.getLocalPort());
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName(fixture.ip(2)))) {
+            SerfProcess agent = fixture.launch(OURS, "agent", "-join=" + fixture.ip(2) + ":" + silent.getLocalPort());
             agent.awaitOutput("Joining cluster", TIMEOUT);
             agent.signalNow("INT");
             assertThat(agent.awaitExit()).isZero();
@@ -124,7 +124,7 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void sigusr1LogsStatistics() throws Exception {
-        SerfProcess agent = lab.start(OURS, "agent");
+        SerfProcess agent = fixture.start(OURS, "agent");
         agent.signal("USR1");
         agent.awaitOutput("agent: serf.members = 1", TIMEOUT);
         agent.signal("TERM");
@@ -135,9 +135,9 @@ class AgentParityIT {
     @Execution(ExecutionMode.CONCURRENT)
     void anEventTooLargeForAPacketReachesRealAgentsToo() throws Exception {
         String limit =
-                "-config-file=" + Files.writeString(lab.folder.resolve("c"), "{\"user_event_size_limit\": 9216}");
-        SerfProcess ours = lab.start(OURS, "ours", limit);
-        SerfProcess real = lab.start(REAL, "real", limit, "-join=" + lab.ip(1));
+                "-config-file=" + Files.writeString(fixture.folder.resolve("c"), "{\"user_event_size_limit\": 9216}");
+        SerfProcess ours = fixture.start(OURS, "ours", limit);
+        SerfProcess real = fixture.start(REAL, "real", limit, "-join=" + fixture.ip(1));
         ours.awaitAlive(2);
         try (RpcClient stream = real.client();
                 RpcClient sender = ours.client()) {
@@ -153,24 +153,24 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void afterALeaveOnlyRejoinBringsItBack(SerfProcess.Kind kind) throws Exception {
-        SerfProcess stays = lab.start(other(kind), "stays");
-        Path snapshot = lab.folder.resolve("snapshot");
-        SerfProcess goes = lab.start(kind, "goes", "-snapshot=" + snapshot, "-join=" + lab.ip(1));
+        SerfProcess stays = fixture.start(other(kind), "stays");
+        Path snapshot = fixture.folder.resolve("snapshot");
+        SerfProcess goes = fixture.start(kind, "goes", "-snapshot=" + snapshot, "-join=" + fixture.ip(1));
         stays.awaitAlive(2);
         goes.awaitAlive(2);
         assertThat(goes.run(REAL, "leave").status()).isZero();
         assertThat(goes.awaitExit()).isZero();
         stays.awaitStatus("goes", "left", TIMEOUT);
-        SerfProcess alone = lab.startAt(2, kind, "goes", "-snapshot=" + snapshot);
+        SerfProcess alone = fixture.startAt(2, kind, "goes", "-snapshot=" + snapshot);
         assertThat(alone.statuses()).containsOnlyKeys("goes");
         alone.signal("TERM");
         alone.awaitExit();
-        SerfProcess first = lab.startAt(2, kind, "goes", "-snapshot=" + snapshot, "-join=" + lab.ip(1));
+        SerfProcess first = fixture.startAt(2, kind, "goes", "-snapshot=" + snapshot, "-join=" + fixture.ip(1));
         first.awaitAlive(2);
         assertThat(first.run(REAL, "leave").status()).isZero();
         first.awaitExit();
         // The file has the line "leave", which -rejoin ignores.
-        SerfProcess back = lab.startAt(2, kind, "goes", "-snapshot=" + snapshot, "-rejoin");
+        SerfProcess back = fixture.startAt(2, kind, "goes", "-snapshot=" + snapshot, "-rejoin");
         back.awaitAlive(2);
         stays.awaitStatus("goes", "alive", TIMEOUT);
     }
@@ -178,12 +178,12 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void bothRequireTheSecretOfTheRpcPort() throws Exception {
-        Path config = Files.writeString(lab.folder.resolve("auth.json"), "{\"rpc_auth\": \"sesame\"}");
+        Path config = Files.writeString(fixture.folder.resolve("auth.json"), "{\"rpc_auth\": \"sesame\"}");
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
             String name = "locked-" + kind;
-            String ip = lab.ip(10 + kind.ordinal());
+            String ip = fixture.ip(10 + kind.ordinal());
             SerfProcess agent = SerfProcess.start(
-                    kind, name, ip, LoopbackAgents.freePort(), lab.folder.resolve(name), "-config-file=" + config);
+                    kind, name, ip, LoopbackAgents.freePort(), fixture.folder.resolve(name), "-config-file=" + config);
             try (agent) {
                 agent.awaitOutput("Log data will now stream in", TIMEOUT);
                 for (SerfProcess.Kind client : SerfProcess.Kind.values()) {
@@ -201,9 +201,9 @@ class AgentParityIT {
     @Execution(ExecutionMode.CONCURRENT)
     void bothClientsCanMonitorBothAgents() throws Exception {
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
-            SerfProcess agent = lab.start(kind, "watched-" + kind);
+            SerfProcess agent = fixture.start(kind, "watched-" + kind);
             for (SerfProcess.Kind client : SerfProcess.Kind.values()) {
-                Path out = lab.folder.resolve(kind + "-" + client);
+                Path out = fixture.folder.resolve(kind + "-" + client);
                 Process monitor = agent.startClient(client, out, "monitor", "-log-level=debug");
                 try {
                     SerfProcess.await("old lines", TIMEOUT, () -> read(out).contains("agent: Serf agent starting"));
@@ -228,14 +228,14 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void theDebugLogShowsEachMessage(SerfProcess.Kind kind) throws Exception {
-        SerfProcess seed = lab.start(REAL, "seed");
-        SerfProcess agent = lab.start(kind, "looked-at", "-log-level=debug", "-join=" + lab.ip(1));
+        SerfProcess seed = fixture.start(REAL, "seed");
+        SerfProcess agent = fixture.start(kind, "looked-at", "-log-level=debug", "-join=" + fixture.ip(1));
         seed.awaitAlive(2);
         agent.awaitAlive(2);
         seed.run(REAL, "event", "deploy");
         seed.run(REAL, "query", "-timeout=1s", "load");
         agent.run(REAL, "query", "-timeout=1s", "mine");
-        SerfProcess joiner = lab.start(REAL, "joiner", "-join=" + lab.ip(2));
+        SerfProcess joiner = fixture.start(REAL, "joiner", "-join=" + fixture.ip(2));
         joiner.signal("INT");
         for (String line : List.of(
                 "serf: messageUserEventType: deploy",
@@ -251,14 +251,14 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aRotatedKeyringFileIsReadByTheOther(SerfProcess.Kind kind) throws Exception {
-        Path ring = Files.writeString(lab.folder.resolve("ring"), "[\"" + KEY1 + "\"]");
-        SerfProcess first = lab.start(kind, "first", "-keyring-file=" + ring);
+        Path ring = Files.writeString(fixture.folder.resolve("ring"), "[\"" + KEY1 + "\"]");
+        SerfProcess first = fixture.start(kind, "first", "-keyring-file=" + ring);
         assertThat(first.run(REAL, "keys", "-install=" + KEY2).status()).isZero();
         assertThat(first.run(REAL, "keys", "-use=" + KEY2).status()).isZero();
         assertThat(first.run(REAL, "keys", "-remove=" + KEY1).status()).isZero();
         first.signal("INT");
         assertThat(first.awaitExit()).isZero();
-        SerfProcess second = lab.startAt(1, other(kind), "second", "-keyring-file=" + ring);
+        SerfProcess second = fixture.startAt(1, other(kind), "second", "-keyring-file=" + ring);
         assertThat(second.run(REAL, "keys", "-list").out()).endsWith("\n" + KEY2 + "  [1/1]\n");
         // Serf keeps the permissions of a file that it did not create.
         if (kind == OURS)
@@ -270,13 +270,13 @@ class AgentParityIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aTagsFileIsKeptAndReadByTheOther(SerfProcess.Kind kind) throws Exception {
-        Path file = lab.folder.resolve("tags.json");
-        SerfProcess first = lab.start(kind, "first", "-tags-file=" + file);
+        Path file = fixture.folder.resolve("tags.json");
+        SerfProcess first = fixture.start(kind, "first", "-tags-file=" + file);
         assertThat(first.run(REAL, "tags", "-set", "role=web", "-set", "a=b").status())
                 .isZero();
         first.signal("INT");
         assertThat(first.awaitExit()).isZero();
-        SerfProcess second = lab.startAt(1, other(kind), "first", "-tags-file=" + file);
+        SerfProcess second = fixture.startAt(1, other(kind), "first", "-tags-file=" + file);
         assertThat(second.tagsOf("first")).isEqualTo(Map.of("role", "web", "a", "b"));
         second.awaitOutput("Restored 2 tag(s) from", TIMEOUT);
     }
@@ -284,11 +284,11 @@ class AgentParityIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void pruningALiveMemberNeitherBlocksOurRpcNorRemovesTheMember() throws Exception {
-        SerfProcess ours = lab.start(OURS, "ours");
-        SerfProcess other = lab.start(OURS, "other", "-join=" + lab.ip(1));
+        SerfProcess ours = fixture.start(OURS, "ours");
+        SerfProcess other = fixture.start(OURS, "other", "-join=" + fixture.ip(1));
         ours.awaitAlive(2);
         other.awaitAlive(2);
-        Path out = lab.folder.resolve("prune");
+        Path out = fixture.folder.resolve("prune");
         Process prune = ours.startClient(REAL, out, "force-leave", "-prune", "other");
         // Serf blocks all requests for six seconds here.
         for (int i = 0; i < 5; i++) {
@@ -306,7 +306,7 @@ class AgentParityIT {
     void anInterfaceGivesTheSameAddressToBothAndAnAdvertisedOneIsShown() throws Exception {
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
             int port = LoopbackAgents.freePort();
-            SerfProcess agent = lab.startAt(
+            SerfProcess agent = fixture.startAt(
                     1, kind, "agent-" + kind, "-bind=0.0.0.0:" + port, "-iface=lo", "-advertise=127.0.0.77:7000");
             agent.awaitOutput("Using interface 'lo' address '127.0.0.1'", TIMEOUT);
             assertThat(agent.output()).contains("Bind addr: '127.0.0.1:" + port + "'");

@@ -26,18 +26,19 @@ class InspectSerfIT {
     private static final String KEY = "AAECAwQFBgcICQoLDA0ODw==";
 
     @AutoClose
-    private final LoopbackAgents lab = new LoopbackAgents();
+    private final LoopbackAgents fixture = new LoopbackAgents();
 
     @ParameterizedTest
     @EnumSource(SerfProcess.Kind.class)
     void inspectsAnEncryptedCluster(SerfProcess.Kind kind, @TempDir Path folder) throws Exception {
-        SerfProcess first = lab.start(kind, "first", "-encrypt=" + KEY, "-tag=role=web", "-profile=local");
-        SerfProcess second = lab.start(kind, "second", "-encrypt=" + KEY, "-join=" + lab.ip(1), "-profile=local");
+        SerfProcess first = fixture.start(kind, "first", "-encrypt=" + KEY, "-tag=role=web", "-profile=local");
+        SerfProcess second =
+                fixture.start(kind, "second", "-encrypt=" + KEY, "-join=" + fixture.ip(1), "-profile=local");
         first.awaitStatus("second", "alive", Duration.ofSeconds(60));
         Path key = Files.writeString(folder.resolve("key"), KEY);
-        assertThat(inspect(lab.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
+        assertThat(inspect(fixture.ip(1), key)).contains("role=web", "2 alive", "agree that every member is alive");
 
-        try (RunningInspector inspector = new RunningInspector("serf", lab.ip(1), "--key-file", key.toString())) {
+        try (RunningInspector inspector = new RunningInspector("serf", fixture.ip(1), "--key-file", key.toString())) {
             // A ping that times out on a busy machine is repeated after half a minute.
             within(Duration.ofMinutes(2))
                     .until(() -> !inspector.await("/v1/members", "second").contains("\"rttMillis\":null"));
@@ -47,9 +48,9 @@ class InspectSerfIT {
                     .containsExactly(false, true);
             second.close();
             first.awaitStatus("second", "failed", Duration.ofSeconds(120));
-            inspector.await("/v1/why/second", "failed: " + lab.ip(1) + ":7946 lists it as failed");
+            inspector.await("/v1/why/second", "failed: " + fixture.ip(1) + ":7946 lists it as failed");
         }
-        assertThat(inspect(lab.ip(1), key)).contains("1 failed", "Membership views");
+        assertThat(inspect(fixture.ip(1), key)).contains("1 failed", "Membership views");
         assertThat(first.members()).as("the inspector is not a member").hasSize(2);
     }
 

@@ -22,7 +22,7 @@ final class LoopbackAgents implements AutoCloseable {
     LoopbackAgents() {
         SerfProcess.requireSerf();
         try {
-            folder = Files.createTempDirectory("serf-lab");
+            folder = Files.createTempDirectory("serf-agents");
             network = freeNetwork();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -15,16 +15,16 @@ import org.junit.jupiter.api.Test;
 @Tag("serf")
 class MixedClusterIT {
     @AutoClose
-    private final LoopbackAgents lab = new LoopbackAgents();
+    private final LoopbackAgents fixture = new LoopbackAgents();
 
     @Test
     void noMemberFailsInAMixedCluster() throws Exception {
         int perKind = Integer.getInteger("serf.mixed", 10);
         List<SerfProcess> agents = new ArrayList<>();
-        agents.add(lab.start(REAL, "real1"));
+        agents.add(fixture.start(REAL, "real1"));
         for (int i = 1; i <= perKind; i++) {
-            if (i > 1) agents.add(lab.start(REAL, "real" + i, "-join=" + lab.ip(1)));
-            agents.add(lab.start(OURS, "ours" + i, "-join=" + lab.ip(1)));
+            if (i > 1) agents.add(fixture.start(REAL, "real" + i, "-join=" + fixture.ip(1)));
+            agents.add(fixture.start(OURS, "ours" + i, "-join=" + fixture.ip(1)));
         }
         for (SerfProcess agent : agents) agent.awaitAlive(2 * perKind);
         keepAllCoresBusy(Duration.ofSeconds(6));

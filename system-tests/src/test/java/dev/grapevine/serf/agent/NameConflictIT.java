@@ -20,13 +20,13 @@ class NameConflictIT {
     private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(120);
 
     @AutoClose
-    private final LoopbackAgents lab = new LoopbackAgents();
+    private final LoopbackAgents fixture = new LoopbackAgents();
 
     /** Starts two voters and the current holder of the name on hosts 1 to 3. */
     private List<SerfProcess> voters(SerfProcess.Kind holder) throws IOException {
-        SerfProcess real = lab.start(REAL, "real", "-profile=local");
-        SerfProcess ours = lab.start(OURS, "ours", "-profile=local", "-join=" + lab.ip(1));
-        SerfProcess named = lab.start(holder, "name", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess real = fixture.start(REAL, "real", "-profile=local");
+        SerfProcess ours = fixture.start(OURS, "ours", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess named = fixture.start(holder, "name", "-profile=local", "-join=" + fixture.ip(1));
         for (SerfProcess agent : List.of(real, ours, named)) agent.awaitAlive(3);
         return List.of(real, ours, named);
     }
@@ -44,7 +44,7 @@ class NameConflictIT {
     void ourSecondHolderWaitsForTheNameAndGetsIt(SerfProcess.Kind holder) throws Exception {
         List<SerfProcess> all = voters(holder);
         String before = addressOf(all.get(0), "name");
-        SerfProcess second = lab.startAt(4, OURS, "name", "-profile=local", "-retry-join=" + lab.ip(1));
+        SerfProcess second = fixture.startAt(4, OURS, "name", "-profile=local", "-retry-join=" + fixture.ip(1));
         second.awaitOutput("our name is held by", TIMEOUT);
         second.awaitOutput("waiting for", TIMEOUT);
         for (SerfProcess voter : all.subList(0, 2)) {
@@ -65,7 +65,7 @@ class NameConflictIT {
     @Test
     void aRealSecondHolderLosesTheVoteAgainstOurs() throws Exception {
         List<SerfProcess> all = voters(OURS);
-        SerfProcess second = lab.startAt(4, REAL, "name", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess second = fixture.startAt(4, REAL, "name", "-profile=local", "-join=" + fixture.ip(1));
         assertThat(second.awaitExit()).isZero();
         for (SerfProcess agent : all) {
             agent.awaitAlive(3);

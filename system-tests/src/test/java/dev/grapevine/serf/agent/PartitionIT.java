@@ -21,15 +21,15 @@ class PartitionIT {
     private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(120);
 
     @AutoClose
-    private final NamespacedAgents lab = new NamespacedAgents();
+    private final NamespacedAgents fixture = new NamespacedAgents();
 
     private List<SerfProcess> cluster(SerfProcess.Kind... kinds) throws IOException {
         List<SerfProcess> agents = new ArrayList<>();
         for (int i = 0; i < kinds.length; i++) {
             List<String> flags = new ArrayList<>(List.of("-profile=local"));
             // The first frame on a new bridge may be lost, and Serf's join times out after a second with this profile.
-            if (i > 0) flags.addAll(List.of("-retry-join=" + lab.network.address(1), "-retry-interval=1s"));
-            agents.add(lab.start(i + 1, kinds[i], "n" + (i + 1), flags.toArray(String[]::new)));
+            if (i > 0) flags.addAll(List.of("-retry-join=" + fixture.network.address(1), "-retry-interval=1s"));
+            agents.add(fixture.start(i + 1, kinds[i], "n" + (i + 1), flags.toArray(String[]::new)));
         }
         for (SerfProcess agent : agents) agent.awaitAlive(kinds.length);
         return agents;
@@ -40,7 +40,7 @@ class PartitionIT {
         List<SerfProcess> all = cluster(REAL, OURS, REAL, OURS);
         List<Integer> left = List.of(1, 2);
         List<Integer> right = List.of(3, 4);
-        lab.network.cut(left, right);
+        fixture.network.cut(left, right);
         for (SerfProcess agent : all.subList(0, 2)) {
             agent.awaitStatus("n3", "failed", FAILURE_TIMEOUT);
             agent.awaitStatus("n4", "failed", FAILURE_TIMEOUT);
@@ -49,7 +49,7 @@ class PartitionIT {
             agent.awaitStatus("n1", "failed", FAILURE_TIMEOUT);
             agent.awaitStatus("n2", "failed", FAILURE_TIMEOUT);
         }
-        lab.network.heal(left, right);
+        fixture.network.heal(left, right);
         for (SerfProcess agent : all) agent.awaitAlive(4);
         assertThat(all.get(3).run(REAL, "reachability").status()).isZero();
     }
@@ -60,13 +60,13 @@ class PartitionIT {
         List<SerfProcess> all = cluster(REAL, OURS, kind);
         List<Integer> alone = List.of(3);
         List<Integer> others = List.of(1, 2);
-        lab.network.cut(alone, others);
+        fixture.network.cut(alone, others);
         all.get(0).awaitStatus("n3", "failed", FAILURE_TIMEOUT);
         all.get(1).awaitStatus("n3", "failed", FAILURE_TIMEOUT);
         all.get(2).awaitStatus("n1", "failed", FAILURE_TIMEOUT);
         all.get(2).awaitStatus("n2", "failed", FAILURE_TIMEOUT);
         if (kind == OURS) all.get(2).awaitOutput("isolated: none of 2 known members is reachable", TIMEOUT);
-        lab.network.heal(alone, others);
+        fixture.network.heal(alone, others);
         for (SerfProcess agent : all) agent.awaitAlive(3);
         if (kind == OURS) all.get(2).awaitOutput("no longer isolated", TIMEOUT);
     }
@@ -74,9 +74,9 @@ class PartitionIT {
     @ParameterizedTest(name = "found by {0}")
     @EnumSource
     void agentsFindEachOtherByMulticastDns(SerfProcess.Kind kind) throws Exception {
-        SerfProcess first = lab.start(1, kind == REAL ? OURS : REAL, "first", "-discover=blue");
-        SerfProcess other = lab.start(2, OURS, "outsider", "-discover=green");
-        SerfProcess second = lab.start(3, kind, "second", "-discover=blue");
+        SerfProcess first = fixture.start(1, kind == REAL ? OURS : REAL, "first", "-discover=blue");
+        SerfProcess other = fixture.start(2, OURS, "outsider", "-discover=green");
+        SerfProcess second = fixture.start(3, kind, "second", "-discover=blue");
         first.awaitAlive(2);
         second.awaitAlive(2);
         // Serf's first query may be lost, and it sends the next one a minute later.
@@ -88,10 +88,10 @@ class PartitionIT {
     @ParameterizedTest(name = "found by {0}")
     @EnumSource
     void agentsFindEachOtherOverIpv6(SerfProcess.Kind kind) throws Exception {
-        String bind = "-bind=[" + lab.network.address6(1) + "]:7946";
-        SerfProcess first = lab.start(1, kind == REAL ? OURS : REAL, "first", bind, "-discover=blue");
+        String bind = "-bind=[" + fixture.network.address6(1) + "]:7946";
+        SerfProcess first = fixture.start(1, kind == REAL ? OURS : REAL, "first", bind, "-discover=blue");
         SerfProcess second =
-                lab.start(2, kind, "second", "-bind=[" + lab.network.address6(2) + "]:7946", "-discover=blue");
+                fixture.start(2, kind, "second", "-bind=[" + fixture.network.address6(2) + "]:7946", "-discover=blue");
         first.awaitAlive(2);
         second.awaitAlive(2);
     }

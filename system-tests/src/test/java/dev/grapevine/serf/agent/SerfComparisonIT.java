@@ -76,17 +76,17 @@ class SerfComparisonIT {
     private Measurements measure(SerfProcess.Kind kind) throws Exception {
         System.err.println("measuring " + kind);
         double launch = launchAll(kind);
-        try (LoopbackAgents lab = new LoopbackAgents()) {
+        try (LoopbackAgents fixture = new LoopbackAgents()) {
             List<SerfProcess> cluster = new ArrayList<>();
             double[] starts = new double[agents];
             for (int i = 0; i < agents; i++) {
                 long begin = System.nanoTime();
-                cluster.add(lab.start(kind, "node" + i));
+                cluster.add(fixture.start(kind, "node" + i));
                 starts[i] = (System.nanoTime() - begin) / NANOS_PER_MILLI;
             }
             long[] alone = traffic();
             long joining = System.nanoTime();
-            double membership = joinAll(cluster, lab.ip(1));
+            double membership = joinAll(cluster, fixture.ip(1));
             // Wait until the gossip about the joins is over.
             TimeUnit.NANOSECONDS.sleep(TimeUnit.SECONDS.toNanos(15) - (System.nanoTime() - joining));
             long joinPackets = traffic()[1] - alone[1];
@@ -123,10 +123,10 @@ class SerfComparisonIT {
 
     /** Starts all agents but the seed at once, and returns the time until full membership. */
     private double launchAll(SerfProcess.Kind kind) throws Exception {
-        try (LoopbackAgents lab = new LoopbackAgents()) {
-            List<SerfProcess> cluster = new ArrayList<>(List.of(lab.start(kind, "node0")));
+        try (LoopbackAgents fixture = new LoopbackAgents()) {
+            List<SerfProcess> cluster = new ArrayList<>(List.of(fixture.start(kind, "node0")));
             long begin = System.nanoTime();
-            for (int i = 1; i < agents; i++) cluster.add(lab.launch(kind, "node" + i, "-join=" + lab.ip(1)));
+            for (int i = 1; i < agents; i++) cluster.add(fixture.launch(kind, "node" + i, "-join=" + fixture.ip(1)));
             for (SerfProcess agent : cluster) agent.awaitAlive(agents);
             return (System.nanoTime() - begin) / NANOS_PER_MILLI;
         }

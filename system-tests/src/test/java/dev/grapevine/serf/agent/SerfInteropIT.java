@@ -47,7 +47,7 @@ class SerfInteropIT {
     private static final String KEY2 = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
     @AutoClose
-    private final LoopbackAgents lab = new LoopbackAgents();
+    private final LoopbackAgents fixture = new LoopbackAgents();
 
     private static SerfProcess.Kind other(SerfProcess.Kind kind) {
         return kind == REAL ? OURS : REAL;
@@ -57,8 +57,8 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void joiningAndTagsAreSeenBothWays(SerfProcess.Kind kind) throws Exception {
-        SerfProcess seed = lab.start(kind, "seed", "-tag=role=web");
-        SerfProcess joiner = lab.start(other(kind), "joiner", "-tag=dc=1", "-join=" + lab.ip(1));
+        SerfProcess seed = fixture.start(kind, "seed", "-tag=role=web");
+        SerfProcess joiner = fixture.start(other(kind), "joiner", "-tag=dc=1", "-join=" + fixture.ip(1));
         seed.awaitAlive(2);
         joiner.awaitAlive(2);
         assertThat(seed.tagsOf("joiner")).isEqualTo(Map.of("dc", "1"));
@@ -77,8 +77,8 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void eventsOfEverySizeUpToTheLimitArrive(SerfProcess.Kind kind) throws Exception {
-        SerfProcess sender = lab.start(kind, "sender");
-        SerfProcess receiver = lab.start(other(kind), "receiver", "-join=" + lab.ip(1));
+        SerfProcess sender = fixture.start(kind, "sender");
+        SerfProcess receiver = fixture.start(other(kind), "receiver", "-join=" + fixture.ip(1));
         sender.awaitAlive(2);
         try (RpcClient stream = receiver.client();
                 RpcClient client = sender.client()) {
@@ -104,9 +104,9 @@ class SerfInteropIT {
     @Execution(ExecutionMode.CONCURRENT)
     void queriesReachTheMembersThatTheirFiltersSelect(SerfProcess.Kind kind) throws Exception {
         String handler = "-event-handler=query:load=echo load of $SERF_SELF_NAME";
-        SerfProcess sender = lab.start(kind, "asker", handler, "-tag=role=db");
-        SerfProcess web = lab.start(other(kind), "web1", handler, "-tag=role=web-eu", "-join=" + lab.ip(1));
-        lab.start(kind, "web2", handler, "-tag=role=web-us", "-join=" + lab.ip(1));
+        SerfProcess sender = fixture.start(kind, "asker", handler, "-tag=role=db");
+        SerfProcess web = fixture.start(other(kind), "web1", handler, "-tag=role=web-eu", "-join=" + fixture.ip(1));
+        fixture.start(kind, "web2", handler, "-tag=role=web-us", "-join=" + fixture.ip(1));
         sender.awaitAlive(3);
         web.awaitAlive(3);
         expectResponses(sender, List.of("asker", "web1", "web2"), "load");
@@ -143,15 +143,15 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aKilledAgentFailsReturnsAndLeaves(SerfProcess.Kind kind) throws Exception {
-        SerfProcess watcher = lab.start(other(kind), "watcher", "-profile=local");
-        SerfProcess third = lab.start(kind, "third", "-profile=local", "-join=" + lab.ip(1));
-        SerfProcess victim = lab.start(kind, "victim", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
+        SerfProcess third = fixture.start(kind, "third", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess victim = fixture.start(kind, "victim", "-profile=local", "-join=" + fixture.ip(1));
         watcher.awaitAlive(3);
         third.awaitAlive(3);
         victim.kill();
         watcher.awaitStatus("victim", "failed", FAILURE_TIMEOUT);
         third.awaitStatus("victim", "failed", FAILURE_TIMEOUT);
-        SerfProcess again = lab.startAt(3, kind, "victim", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess again = fixture.startAt(3, kind, "victim", "-profile=local", "-join=" + fixture.ip(1));
         watcher.awaitStatus("victim", "alive", TIMEOUT);
         third.awaitStatus("victim", "alive", TIMEOUT);
         assertThat(again.run(REAL, "leave").out()).isEqualTo("Graceful leave complete\n");
@@ -164,13 +164,13 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void anAgentThatLeftAndReturnsAtOnceIsAliveForAll(SerfProcess.Kind kind) throws Exception {
-        SerfProcess watcher = lab.start(other(kind), "watcher");
-        SerfProcess leaver = lab.start(kind, "leaver", "-join=" + lab.ip(1));
+        SerfProcess watcher = fixture.start(other(kind), "watcher");
+        SerfProcess leaver = fixture.start(kind, "leaver", "-join=" + fixture.ip(1));
         watcher.awaitAlive(2);
         assertThat(leaver.run(REAL, "leave").status()).isZero();
         assertThat(leaver.awaitExit()).isZero();
         watcher.awaitStatus("leaver", "left", TIMEOUT);
-        SerfProcess again = lab.startAt(2, kind, "leaver", "-join=" + lab.ip(1));
+        SerfProcess again = fixture.startAt(2, kind, "leaver", "-join=" + fixture.ip(1));
         watcher.awaitStatus("leaver", "alive", TIMEOUT);
         again.awaitAlive(2);
     }
@@ -179,9 +179,9 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aFailedMemberIsForcedToLeaveAndPruned(SerfProcess.Kind kind) throws Exception {
-        SerfProcess agent = lab.start(kind, "agent", "-profile=local");
-        SerfProcess peer = lab.start(other(kind), "peer", "-profile=local", "-join=" + lab.ip(1));
-        SerfProcess victim = lab.start(REAL, "victim", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess agent = fixture.start(kind, "agent", "-profile=local");
+        SerfProcess peer = fixture.start(other(kind), "peer", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess victim = fixture.start(REAL, "victim", "-profile=local", "-join=" + fixture.ip(1));
         agent.awaitAlive(3);
         peer.awaitAlive(3);
         victim.kill();
@@ -212,10 +212,10 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void keysAreRotatedWithoutLosingMembers() throws Exception {
-        Path ring = Files.writeString(lab.folder.resolve("ring"), "[\"" + KEY1 + "\"]");
-        SerfProcess ours = lab.start(OURS, "ours", "-keyring-file=" + ring);
-        SerfProcess real = lab.start(REAL, "real", "-encrypt=" + KEY1, "-join=" + lab.ip(1));
-        SerfProcess third = lab.start(OURS, "third", "-encrypt=" + KEY1, "-join=" + lab.ip(2));
+        Path ring = Files.writeString(fixture.folder.resolve("ring"), "[\"" + KEY1 + "\"]");
+        SerfProcess ours = fixture.start(OURS, "ours", "-keyring-file=" + ring);
+        SerfProcess real = fixture.start(REAL, "real", "-encrypt=" + KEY1, "-join=" + fixture.ip(1));
+        SerfProcess third = fixture.start(OURS, "third", "-encrypt=" + KEY1, "-join=" + fixture.ip(2));
         ours.awaitAlive(3);
         real.awaitAlive(3);
         third.awaitAlive(3);
@@ -238,9 +238,9 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void aSnapshotOfEitherIsReadByTheOther(SerfProcess.Kind kind) throws Exception {
-        Path snapshot = lab.folder.resolve("snapshot");
-        SerfProcess stays = lab.start(REAL, "stays");
-        SerfProcess first = lab.start(other(kind), "goes", "-snapshot=" + snapshot, "-join=" + lab.ip(1));
+        Path snapshot = fixture.folder.resolve("snapshot");
+        SerfProcess stays = fixture.start(REAL, "stays");
+        SerfProcess first = fixture.start(other(kind), "goes", "-snapshot=" + snapshot, "-join=" + fixture.ip(1));
         stays.awaitAlive(2);
         first.awaitAlive(2);
         try (RpcClient client = stays.client();
@@ -256,8 +256,8 @@ class SerfInteropIT {
         try (RpcClient client = stays.client()) {
             client.call(new RpcRequest.Event("missed", null, false));
         }
-        Path events = lab.folder.resolve("events");
-        SerfProcess second = lab.startAt(
+        Path events = fixture.folder.resolve("events");
+        SerfProcess second = fixture.startAt(
                 2, kind, "goes", "-snapshot=" + snapshot, "-event-handler=user=echo $SERF_USER_EVENT >> " + events);
         second.awaitAlive(2);
         SerfProcess.await(
@@ -276,13 +276,13 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void anAgentThatRestartsBeforeItIsReportedDeadHasItsNewTags(SerfProcess.Kind kind) throws Exception {
-        SerfProcess watcher = lab.start(other(kind), "watcher");
-        SerfProcess third = lab.start(kind, "third", "-join=" + lab.ip(1));
-        SerfProcess victim = lab.start(kind, "victim", "-tag=run=1", "-join=" + lab.ip(1));
+        SerfProcess watcher = fixture.start(other(kind), "watcher");
+        SerfProcess third = fixture.start(kind, "third", "-join=" + fixture.ip(1));
+        SerfProcess victim = fixture.start(kind, "victim", "-tag=run=1", "-join=" + fixture.ip(1));
         watcher.awaitAlive(3);
         third.awaitAlive(3);
         victim.kill();
-        lab.startAt(3, kind, "victim", "-tag=run=2", "-join=" + lab.ip(1));
+        fixture.startAt(3, kind, "victim", "-tag=run=2", "-join=" + fixture.ip(1));
         for (SerfProcess member : List.of(watcher, third)) {
             SerfProcess.await(
                     "the new tags", TIMEOUT, () -> member.tagsOf("victim").equals(Map.of("run", "2")));
@@ -294,9 +294,10 @@ class SerfInteropIT {
     @EnumSource
     @Execution(ExecutionMode.CONCURRENT)
     void signalsEndAnAgentWithTheSameCodes(SerfProcess.Kind kind) throws Exception {
-        SerfProcess watcher = lab.start(other(kind), "watcher", "-profile=local");
-        Path config = Files.writeString(lab.folder.resolve("c.json"), "{\"tags\": {\"a\": \"1\"}}");
-        SerfProcess agent = lab.start(kind, "agent", "-profile=local", "-config-file=" + config, "-join=" + lab.ip(1));
+        SerfProcess watcher = fixture.start(other(kind), "watcher", "-profile=local");
+        Path config = Files.writeString(fixture.folder.resolve("c.json"), "{\"tags\": {\"a\": \"1\"}}");
+        SerfProcess agent =
+                fixture.start(kind, "agent", "-profile=local", "-config-file=" + config, "-join=" + fixture.ip(1));
         watcher.awaitAlive(2);
         Files.writeString(config, "{\"tags\": {\"a\": \"2\"}, \"log_level\": \"debug\"}");
         agent.signal("HUP");
@@ -306,7 +307,7 @@ class SerfInteropIT {
         assertThat(agent.awaitExit()).isEqualTo(1);
         agent.awaitOutput("==> Caught signal: terminated", TIMEOUT);
         watcher.awaitStatus("agent", "failed", FAILURE_TIMEOUT);
-        SerfProcess again = lab.startAt(2, kind, "agent", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess again = fixture.startAt(2, kind, "agent", "-profile=local", "-join=" + fixture.ip(1));
         watcher.awaitStatus("agent", "alive", TIMEOUT);
         again.signal("INT");
         assertThat(again.awaitExit()).isZero();
@@ -319,9 +320,9 @@ class SerfInteropIT {
     void handlersGetTheSameEnvironmentAndInputFromBoth() throws Exception {
         List<String> outputs = new ArrayList<>();
         for (SerfProcess.Kind kind : SerfProcess.Kind.values()) {
-            Path out = lab.folder.resolve(kind + ".out");
+            Path out = fixture.folder.resolve(kind + ".out");
             String script = "(env | grep ^SERF_ | grep -v RPC | sort; cat; echo --) >> " + out;
-            SerfProcess agent = lab.start(
+            SerfProcess agent = fixture.start(
                     kind, "node", "-tag=role=web", "-tag=a-b.c=1", "-event-handler=user,query,member-update=" + script);
             String ip = agent.members().getFirst().addr() == null
                     ? ""
@@ -347,9 +348,9 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void aPausedAgentReturnsAfterItWasReportedDead() throws Exception {
-        SerfProcess real = lab.start(REAL, "real", "-profile=local");
-        SerfProcess ours = lab.start(OURS, "ours", "-profile=local", "-join=" + lab.ip(1));
-        SerfProcess other = lab.start(OURS, "other", "-profile=local", "-join=" + lab.ip(1));
+        SerfProcess real = fixture.start(REAL, "real", "-profile=local");
+        SerfProcess ours = fixture.start(OURS, "ours", "-profile=local", "-join=" + fixture.ip(1));
+        SerfProcess other = fixture.start(OURS, "other", "-profile=local", "-join=" + fixture.ip(1));
         real.awaitAlive(3);
         other.awaitAlive(3);
         ours.signal("STOP");
@@ -365,11 +366,11 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void sixAgentsAreReplacedByOursAndBackWithoutFailures() throws Exception {
-        SerfProcess watcher = lab.start(REAL, "watcher");
+        SerfProcess watcher = fixture.start(REAL, "watcher");
         List<SerfProcess> watchers = new ArrayList<>(List.of(watcher));
-        for (int i = 1; i < WATCHERS; i++) watchers.add(lab.start(REAL, "watcher" + i, "-join=" + lab.ip(1)));
+        for (int i = 1; i < WATCHERS; i++) watchers.add(fixture.start(REAL, "watcher" + i, "-join=" + fixture.ip(1)));
         List<SerfProcess> six = new ArrayList<>();
-        for (int i = 0; i < 6; i++) six.add(lab.start(REAL, "node" + i, "-join=" + lab.ip(1)));
+        for (int i = 0; i < 6; i++) six.add(fixture.start(REAL, "node" + i, "-join=" + fixture.ip(1)));
         watcher.awaitAlive(6 + WATCHERS);
         for (SerfProcess.Kind kind : List.of(OURS, REAL)) {
             for (int i = 0; i < 6; i++) {
@@ -379,7 +380,7 @@ class SerfInteropIT {
                 assertThat(six.get(i).run(REAL, "leave").status()).isZero();
                 assertThat(six.get(i).awaitExit()).isZero();
                 watcher.awaitStatus("node" + i, "left", PUSH_PULL_TIMEOUT);
-                six.set(i, lab.startAt(WATCHERS + 1 + i, kind, "node" + i, "-join=" + lab.ip(1)));
+                six.set(i, fixture.startAt(WATCHERS + 1 + i, kind, "node" + i, "-join=" + fixture.ip(1)));
                 watcher.awaitStatus("node" + i, "alive", PUSH_PULL_TIMEOUT);
             }
             for (SerfProcess member : six) member.awaitAlive(6 + WATCHERS, PUSH_PULL_TIMEOUT);
@@ -391,8 +392,8 @@ class SerfInteropIT {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void eventsAndQueriesGoOnWhileKeysAreRotated() throws Exception {
-        SerfProcess ours = lab.start(OURS, "ours", "-encrypt=" + KEY1);
-        SerfProcess real = lab.start(REAL, "real", "-encrypt=" + KEY1, "-join=" + lab.ip(1));
+        SerfProcess ours = fixture.start(OURS, "ours", "-encrypt=" + KEY1);
+        SerfProcess real = fixture.start(REAL, "real", "-encrypt=" + KEY1, "-join=" + fixture.ip(1));
         ours.awaitAlive(2);
         real.awaitAlive(2);
         int sent = 0;
