@@ -40,10 +40,10 @@ class RedisSoakIT {
 
     @Test
     void theServersDoNotNoticeAnObserver(@TempDir Path folder) throws Exception {
-        try (RedisServers servers = new RedisServers(
+        try (RedisServers fixture = new RedisServers(
                 "redis-server", "--cluster-node-timeout", NODE_TIMEOUT_MILLIS, "--loglevel", "debug")) {
-            List<Jedis> servers = new ArrayList<>(servers.cluster(MASTERS));
-            for (Jedis master : List.copyOf(servers)) servers.add(servers.replicate(master));
+            List<Jedis> servers = new ArrayList<>(fixture.cluster(MASTERS));
+            for (Jedis master : List.copyOf(servers)) servers.add(fixture.replicate(master));
             awaitHealthy(servers, servers.size());
             String seed = RedisServers.addressOf(servers.getFirst()).toString();
             Path errors = folder.resolve("errors");
@@ -56,12 +56,12 @@ class RedisSoakIT {
                 awaitHealthy(servers, servers.size() + 1);
                 Map<Jedis, Long> startupLines = new HashMap<>();
                 for (Jedis server : servers)
-                    startupLines.put(server, servers.log(server).lines().count());
+                    startupLines.put(server, fixture.log(server).lines().count());
 
                 soak(servers, observer);
 
                 for (Jedis server : servers)
-                    assertThat(servers.log(server)
+                    assertThat(fixture.log(server)
                                     .lines()
                                     .skip(startupLines.get(server))
                                     .filter(NOTEWORTHY.asPredicate()))

@@ -28,7 +28,7 @@ class ClientOutputIT {
             "(?m)^.*(version = |\"version\": \"|_procs|goroutines|(event|query|member)_time|_queue|Query time).*$");
 
     @AutoClose
-    private static final LoopbackAgents fixture = new LoopbackAgents();
+    private static final LoopbackAgents AGENTS = new LoopbackAgents();
 
     private static SerfProcess real;
     private static SerfProcess ours;
@@ -36,8 +36,8 @@ class ClientOutputIT {
     @BeforeAll
     static void startOneOfEach() throws IOException {
         String handler = "-event-handler=query:load=cat; echo done";
-        real = fixture.start(SerfProcess.Kind.REAL, "alpha", "-tag=role=web", handler);
-        ours = fixture.start(SerfProcess.Kind.OURS, "alpha", "-tag=role=web", handler);
+        real = AGENTS.start(SerfProcess.Kind.REAL, "alpha", "-tag=role=web", handler);
+        ours = AGENTS.start(SerfProcess.Kind.OURS, "alpha", "-tag=role=web", handler);
     }
 
     static Stream<String> commands() {
