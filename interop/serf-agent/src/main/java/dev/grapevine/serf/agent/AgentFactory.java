@@ -129,8 +129,8 @@ final class AgentFactory {
             log.info("agent: Restored keyring with " + keys + " keys from " + file);
         } catch (IOException e) {
             boolean unreadable = e instanceof FileSystemException || Files.isDirectory(file);
-            throw new UserError(
-                    setupError((unreadable ? "Failed to read keyring file: " : "") + JsonFiles.describe(e, file)));
+            String reason = unreadable ? "Failed to read keyring file: " + JsonFiles.describe(e, file) : e.getMessage();
+            throw new UserError(setupError(String.valueOf(reason)));
         }
     }
 
