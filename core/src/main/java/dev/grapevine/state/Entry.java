@@ -83,7 +83,7 @@ public record Entry(VersionVector context, List<Sibling> siblings) {
     }
 
     /** Returns an entry that consists of one write. */
-    static Entry side(Sibling single) {
+    static Entry ofSingleWrite(Sibling single) {
         return new Entry(VersionVector.of(single.origin(), single.version()), List.of(single));
     }
 

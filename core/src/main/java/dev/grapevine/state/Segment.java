@@ -53,7 +53,7 @@ public record Segment(Origin origin, long from, long to, long need, long collect
                 Value value = (isCompact ? state.siblings().getFirst() : Sibling.PROTOTYPE)
                         .value()
                         .visitFields(f);
-                return f.isReading() ? Entry.side(new Sibling(writer, itemVersion, 0, value)) : state;
+                return f.isReading() ? Entry.ofSingleWrite(new Sibling(writer, itemVersion, 0, value)) : state;
             }
             Entry read = state.visitFields(f, visited, state.context().visitFields(f, kind - 1));
             f.check(!f.isReading() || read.context().covers(writer, itemVersion));

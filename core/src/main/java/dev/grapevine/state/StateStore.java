@@ -140,7 +140,7 @@ public final class StateStore {
         nodeState.sort((first, second) -> first.getKey().compareTo(second.getKey())); // usually already sorted
         List<Saved> numbered = new ArrayList<>(nodeState.size());
         nodeState.forEach(item -> {
-            Entry entry = Entry.side(new Sibling(own, before + numbered.size() + 1, 0, item.getValue()));
+            Entry entry = Entry.ofSingleWrite(new Sibling(own, before + numbered.size() + 1, 0, item.getValue()));
             numbered.add(new Saved(item.getKey(), entry, entry));
         });
         return numbered;

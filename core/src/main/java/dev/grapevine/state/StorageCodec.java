@@ -103,7 +103,8 @@ final class StorageCodec {
     static Saved entry(byte[] key, byte[] value, Saved previous) {
         StateKey name = name(key, previous.key().namespace());
         if (value.length > 0 && value[0] == 0) {
-            Entry single = Entry.side(singleWrite(value, previous.known().context()));
+            Entry single =
+                    Entry.ofSingleWrite(singleWrite(value, previous.known().context()));
             return new Saved(name, single, single);
         }
         ByteBuffer from = ByteBuffer.wrap(value);

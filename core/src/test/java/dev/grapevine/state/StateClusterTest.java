@@ -463,7 +463,7 @@ class StateClusterTest {
     }
 
     private static Input<StateMessage, StateCommand> written(Origin writer, long version, StateKey key) {
-        Entry entry = Entry.side(new Sibling(writer, version, 0, Value.of(utf8("value"))));
+        Entry entry = Entry.ofSingleWrite(new Sibling(writer, version, 0, Value.of(utf8("value"))));
         Segment only = new Segment(writer, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
         return new Input.Received<>(StateCluster.address(0), new StateMessage.Delta(List.of(only), false));
     }

@@ -28,7 +28,7 @@ class StorageCodecTest {
         Value absent = Value.absent(Content.of(new byte[6000]).id());
         Sibling delete = new Sibling(A, 6, 1L << 40, Value.DELETED);
         return List.of(
-                saved(StateKey.shared("mö", "short"), Entry.side(small)),
+                saved(StateKey.shared("mö", "short"), Entry.ofSingleWrite(small)),
                 saved(
                         StateKey.shared("mx", "k"),
                         new Entry(VersionVector.of(A, 3).with(B, 5), List.of(small, large))),
