@@ -91,7 +91,8 @@ class EncryptionIT {
                 Grapevine plaintext = local("clear").start()) {
             assertThatThrownBy(() -> a.keyring().remove(key(1)).get()).hasMessageContaining("use another one first");
             assertThatThrownBy(() -> a.keyring().use(key(2)).get()).hasMessageContaining("install it first");
-            assertThatThrownBy(() -> plaintext.keyring().install(key(2)).get()).hasMessageContaining("no keys");
+            assertThatThrownBy(() -> plaintext.keyring().install(key(2)).get())
+                    .hasMessageContaining("encryption is not enabled");
             assertThatThrownBy(() -> local("short").encryptionKey(new byte[16])).hasMessageContaining("32 bytes");
         }
     }
