@@ -199,7 +199,7 @@ class RingTest {
                         .rpc()
                         .requestOwner("bad", "k".repeat(2_000), "")
                         .join())
-                .hasMessageContaining("a key has up to 1024 bytes of UTF-8, not 2000");
+                .hasMessageContaining("key must be at most 1024 bytes of UTF-8: 2000");
         assertThatThrownBy(() ->
                         cluster.node(0).rpc().request("node-1", "none", "").join())
                 .cause()
