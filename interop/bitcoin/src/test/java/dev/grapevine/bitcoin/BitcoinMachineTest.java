@@ -375,7 +375,7 @@ class BitcoinMachineTest {
                 .hasSize(1);
         assertThat(events(BitcoinEvent.Rejected.class))
                 .singleElement()
-                .matches(event -> event.reason().contains("disconnected after receiving event"));
+                .matches(event -> event.reason().contains("disconnected after receiving it"));
         assertThat(source.isOpen).isTrue(); // one rejection proves nothing
 
         sim.command(sim.hosts().get(1), ScriptedPeer.send(new Message.TransactionData(good)));
