@@ -109,6 +109,7 @@ public final class ApiServer implements AutoCloseable {
     private ServerConnector connector(
             Server server, HttpConfiguration http, ServerSocketChannel channel, @Nullable SSLContext tls) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
+http.addCustomizer(new IgnoreMethodOverride());
         HttpConnectionFactory factory = new HttpConnectionFactory(http);
         ServerConnector connector;
         if (tls == null) connector = new ServerConnector(server, factory);

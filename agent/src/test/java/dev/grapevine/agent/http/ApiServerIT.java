@@ -78,6 +78,14 @@ class ApiServerIT {
         }
     }
 
+    @Test
+    void aHeaderCannotTurnAGetIntoAWrite() throws Exception {
+        try (ApiServer server = start(ApiServer.Timeouts.DEFAULT)) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create(server.address() + "/upload")).header("X-HTTP-Method-Override", "PUT").build();
+            assertThat(http.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(405);
+        }
+    }
+
     /** Uses more requests than Jetty has platform threads. */
     @Test
     void manyBlockedRequestsOutlastBothTimeouts() throws Exception {
