@@ -43,6 +43,7 @@
     <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
     <test.groups/>
     <test.excludedGroups>long</test.excludedGroups>
+    <jazzer.hooks>false</jazzer.hooks> <!-- only fuzzing needs them, and they slow down every later test in the JVM -->
     <jacoco.agent/> <!-- set by JaCoCo, unless -Djacoco.skip -->
     <test.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=${test.tier} ${test.options} @{jacoco.agent}</test.argLine>
     <jspecify.version>1.0.0</jspecify.version>
@@ -161,6 +162,7 @@
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <useModulePath>false</useModulePath>
+            <systemPropertyVariables><jazzer.hooks>${jazzer.hooks}</jazzer.hooks></systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -288,6 +290,12 @@
       <!-- Only the tests tagged "long": docs/testing.md -->
       <id>long</id>
       <properties><test.groups>long</test.groups><test.excludedGroups/></properties>
+    </profile>
+    <profile>
+      <!-- With JAZZER_FUZZ=1, a @FuzzTest searches for new inputs instead of replaying its corpus: docs/testing.md -->
+      <id>fuzz</id>
+      <activation><property><name>env.JAZZER_FUZZ</name></property></activation>
+      <properties><jazzer.hooks>true</jazzer.hooks><jacoco.skip>true</jacoco.skip></properties>
     </profile>
     <profile>
       <!-- Large seed counts, and new random seeds in each run. A failing test names its seed. -->

@@ -15,19 +15,4 @@
       <resource><directory>src/main/resources</directory><filtering>true</filtering></resource>
     </resources>
   </build>
-  <profiles>
-    <profile>
-      <!-- Unless it is fuzzing, Jazzer only replays stored inputs. Its agent would slow down all later tests in the JVM. -->
-      <id>fuzz-regression</id>
-      <activation><property><name>!env.JAZZER_FUZZ</name></property></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-            <configuration><systemPropertyVariables><jazzer.hooks>false</jazzer.hooks></systemPropertyVariables></configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -109,10 +109,6 @@ public final class EntryDecoder {
         return new ValueReader(keys).read(ByteBuffer.wrap(header.settings()), type);
     }
 
-    /** Reads a record without keys that {@link EntryEncoder#settings} wrote; throws as above. */
-    public static <T extends Record> T settings(byte[] written, Class<T> type) {
-        return new ValueReader(KeyFinder.NONE).read(ByteBuffer.wrap(written), type);
-    }
 
     private @Nullable Entry torn(int remaining) {
         tornBytes = remaining;

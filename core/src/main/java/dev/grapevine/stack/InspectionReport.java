@@ -28,17 +28,13 @@ public record InspectionReport(
      */
     public record MemberInfo(String name, String status, String address, Map<String, String> tags, List<String> why) {}
 
-    /** Encodes the report. */
-    public byte[] encode() {
-        return EntryEncoder.settings(this);
-    }
+/** Encodes the report for a reply of message type 21. */
+public byte[] encode() { return InspectionCodec.encode(this); }
 
-    /**
-     * Decodes a report.
-     *
-     * @throws dev.grapevine.recording.RecordingException if it was encoded by an incompatible version
-     */
-    public static InspectionReport decode(byte[] bytes) {
-        return EntryDecoder.settings(bytes, InspectionReport.class);
-    }
+/**
+ * Decodes a report.
+ *
+ * @throws dev.grapevine.wire.MalformedPacketException if the bytes are not a report
+ */
+public static InspectionReport decode(byte[] bytes) { return InspectionCodec.decode(bytes); }
 }

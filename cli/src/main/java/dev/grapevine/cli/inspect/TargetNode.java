@@ -76,9 +76,7 @@ final class TargetNode {
                             hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
                         default -> hostAndPort + " does not speak Grapevine's protocol, or another version of it";
                     });
-        } catch (RecordingException e) {
-            throw new IOException(hostAndPort + " runs another version of Grapevine");
-        }
+        } 
     }
 
     /** Explains a closed connection: the node either rejected the request or has just stopped. */
