@@ -109,7 +109,6 @@ public final class EntryDecoder {
         return new ValueReader(keys).read(ByteBuffer.wrap(header.settings()), type);
     }
 
-
     private @Nullable Entry torn(int remaining) {
         tornBytes = remaining;
         return null;

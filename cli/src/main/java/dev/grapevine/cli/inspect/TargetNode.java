@@ -2,7 +2,6 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
-import dev.grapevine.recording.RecordingException;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.MalformedPacketException;
@@ -76,7 +75,7 @@ final class TargetNode {
                             hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
                         default -> hostAndPort + " does not speak Grapevine's protocol, or another version of it";
                     });
-        } 
+        }
     }
 
     /** Explains a closed connection: the node either rejected the request or has just stopped. */
