@@ -1,7 +1,5 @@
 package dev.grapevine.stack;
 
-import dev.grapevine.recording.EntryDecoder;
-import dev.grapevine.recording.EntryEncoder;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,17 +26,17 @@ public record InspectionReport(
      */
     public record MemberInfo(String name, String status, String address, Map<String, String> tags, List<String> why) {}
 
-    /** Encodes the report. */
+    /** Encodes the report for a reply of message type 21. */
     public byte[] encode() {
-        return EntryEncoder.settings(this);
+        return InspectionCodec.encode(this);
     }
 
     /**
      * Decodes a report.
      *
-     * @throws dev.grapevine.recording.RecordingException if it was encoded by an incompatible version
+     * @throws dev.grapevine.wire.MalformedPacketException if the bytes are not a report
      */
     public static InspectionReport decode(byte[] bytes) {
-        return EntryDecoder.settings(bytes, InspectionReport.class);
+        return InspectionCodec.decode(bytes);
     }
 }

@@ -11,7 +11,8 @@ final class IgnoreMethodOverride implements HttpConfiguration.Customizer {
     @Override
     public Request customize(Request request, HttpFields.Mutable responseHeaders) {
         if (!request.getHeaders().contains(HEADER)) return request;
-        HttpFields headers = HttpFields.build(request.getHeaders()).remove(HEADER).asImmutable();
+        HttpFields headers =
+                HttpFields.build(request.getHeaders()).remove(HEADER).asImmutable();
         return new Request.Wrapper(request) {
             @Override
             public HttpFields getHeaders() {

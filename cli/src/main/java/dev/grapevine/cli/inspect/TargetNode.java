@@ -2,7 +2,6 @@ package dev.grapevine.cli.inspect;
 
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
-import dev.grapevine.recording.RecordingException;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.wire.KeyRing;
 import dev.grapevine.wire.MalformedPacketException;
@@ -76,8 +75,6 @@ final class TargetNode {
                             hostAndPort + " requires the cluster's key: set " + KeyOptions.VARIABLE;
                         default -> hostAndPort + " does not speak Grapevine's protocol, or another version of it";
                     });
-        } catch (RecordingException e) {
-            throw new IOException(hostAndPort + " runs another version of Grapevine");
         }
     }
 
