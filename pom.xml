@@ -40,6 +40,7 @@
     <it.processes>2</it.processes>
     <test.tier>1</test.tier>
     <test.options/>
+    <test-jar.phase>package</test-jar.phase>
     <!-- Tests tagged "long" (soak tests, comparisons, downloads of large peers) run with -Plong. -->
     <test.groups/>
     <test.excludedGroups>long</test.excludedGroups>
@@ -312,6 +313,7 @@
     <profile>
       <!-- Adds the jars of sources and javadoc: scripts/maven -Prelease package -->
       <id>release</id>
+      <properties><test-jar.phase>none</test-jar.phase></properties> <!-- test harnesses are not published -->
       <build>
         <plugins>
           <plugin>

@@ -17,7 +17,7 @@
       <plugin>
         <!-- The system tests use the simulated node. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
-        <executions><execution><goals><goal>test-jar</goal></goals></execution></executions>
+        <executions><execution><phase>${test-jar.phase}</phase><goals><goal>test-jar</goal></goals></execution></executions>
       </plugin>
     </plugins>
   </build>
