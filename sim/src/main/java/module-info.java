@@ -11,8 +11,7 @@ module dev.grapevine.sim {
 
     exports dev.grapevine.sim;
     exports dev.grapevine.sim.epidemic;
-    exports dev.grapevine.sim.broadcast to
-            dev.grapevine.cli;
+    
     exports dev.grapevine.sim.replay to
             dev.grapevine.cli;
     exports dev.grapevine.sim.scenario to

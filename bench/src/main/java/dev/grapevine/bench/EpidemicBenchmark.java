@@ -3,7 +3,7 @@ package dev.grapevine.bench;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Exchange;
 import dev.grapevine.sim.epidemic.Experiment;
-import dev.grapevine.sim.epidemic.Spread;
+import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Summary;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -38,7 +38,7 @@ public class EpidemicBenchmark {
     public Summary epidemic() {
         return new Experiment(
                         Epidemic.of(nodes, Exchange.of(exchange), 1),
-                        new Spread.AntiEntropy(),
+                        new Dissemination.AntiEntropy(),
                         1,
                         ++seed,
                         Runtime.getRuntime().availableProcessors())

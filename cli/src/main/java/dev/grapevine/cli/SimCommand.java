@@ -1,8 +1,6 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
-import dev.grapevine.cli.epidemic.VerifyCommand;
-import dev.grapevine.cli.sim.BroadcastStudyCommand;
 import dev.grapevine.cli.sim.HuntCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
@@ -23,8 +21,6 @@ import picocli.CommandLine.Command;
             WhatIfCommand.class,
             TraceCommand.class,
             EpidemicCommand.class,
-            BroadcastStudyCommand.class,
-            VerifyCommand.class
         },
         footer = {
             "  # One of 100 nodes crashes",

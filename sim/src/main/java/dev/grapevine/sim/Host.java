@@ -41,7 +41,7 @@ public final class Host {
     final ArrayDeque<Waiting> backlog = new ArrayDeque<>();
     final ArrayDeque<Packet> heldBack = new ArrayDeque<>();
     final ArrayDeque<Packet> heldIn = new ArrayDeque<>();
-    final Map<Long, StreamEnd> streams = new HashMap<>(); // looked up by id; iterated only in the order of ids
+    final Map<Long, TcpEndpoint> streams = new HashMap<>(); // looked up by id; iterated only in the order of ids
     Address address;
     State state = State.WAITING;
 

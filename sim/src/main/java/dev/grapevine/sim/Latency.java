@@ -50,7 +50,7 @@ public sealed interface Latency {
 
         @Override
         public long drawNanos(int from, int to, RandomGenerator random) {
-            return (long) (medianNanos * StrictMath.exp(sigma * Draws.gaussian(random)));
+            return (long) (medianNanos * StrictMath.exp(sigma * Rng.gaussian(random)));
         }
     }
 

@@ -7,7 +7,7 @@ import dev.grapevine.core.Machine;
 @FunctionalInterface
 public interface MachineFactory {
     /** A new machine. */
-    Machine start(Start start);
+    Machine start(BootContext start);
 
     /**
      * Receives each event that a machine of this factory publishes. May write to the host's disk, as an application

@@ -12,8 +12,8 @@ import java.util.Set;
 public final class Network {
     private Link link = Link.LAN;
     private final Map<Long, Link> linkOf = new HashMap<>(); // looked up, never iterated
-    private final List<Cut> cuts = new ArrayList<>();
-    private final List<Cut.Stops> stops = new ArrayList<>();
+    private final List<Partition> cuts = new ArrayList<>();
+    private final List<Partition.Scope> stops = new ArrayList<>();
     private final Set<Long> inBurst = new HashSet<>(); // looked up, never iterated
     private final Map<String, List<Address>> names = new HashMap<>(); // looked up, never iterated
     private long resolveNanos = 1_000_000;
@@ -37,20 +37,20 @@ public final class Network {
         return this;
     }
 
-    /** Starts a cut, which lasts until {@link #heal(Cut)}. */
-    public Network cut(Cut cut) {
-        return cut(cut, Cut.Stops.EVERYTHING);
+    /** Starts a cut, which lasts until {@link #heal(Partition)}. */
+    public Network partition(Partition cut) {
+        return partition(cut, Partition.Scope.ALL);
     }
 
     /** Starts a cut for datagrams or streams only. */
-    public Network cut(Cut cut, Cut.Stops what) {
+    public Network partition(Partition cut, Partition.Scope what) {
         cuts.add(cut);
         stops.add(what);
         return this;
     }
 
     /** Ends a cut. */
-    public Network heal(Cut cut) {
+    public Network heal(Partition cut) {
         for (int i = cuts.size() - 1; i >= 0; i--) {
             if (!cuts.get(i).equals(cut)) continue;
             cuts.remove(i);
@@ -67,7 +67,7 @@ public final class Network {
     }
 
     /** Gives a host name its addresses. Without addresses the name is unknown. */
-    public Network name(String host, List<Address> addresses) {
+    public Network setDnsRecord(String host, List<Address> addresses) {
         names.put(host, List.copyOf(addresses));
         return this;
     }
@@ -80,16 +80,16 @@ public final class Network {
     }
 
     /** Whether any cut is in force. */
-    public boolean isCut() {
+    public boolean isPartitioned() {
         return !cuts.isEmpty();
     }
 
     /** Whether a datagram (or a segment of a stream) can pass now. */
     public boolean isOpen(Host from, Host to, boolean datagram, long nowNanos) {
         for (int i = 0; i < cuts.size(); i++) {
-            Cut.Stops what = stops.get(i);
-            if (what == (datagram ? Cut.Stops.STREAMS : Cut.Stops.DATAGRAMS)) continue;
-            if (cuts.get(i).severs(from.index, to.index, nowNanos)) return false;
+            Partition.Scope what = stops.get(i);
+            if (what == (datagram ? Partition.Scope.TCP : Partition.Scope.UDP)) continue;
+            if (cuts.get(i).blocks(from.index, to.index, nowNanos)) return false;
         }
         return true;
     }
@@ -120,19 +120,19 @@ public final class Network {
 
     private boolean loses(Loss loss, Host from, Host to, int place) {
         return switch (loss) {
-            case Loss.Independent(double probability) -> Draws.happens(probability, from.linkRandom);
+            case Loss.Independent(double probability) -> Rng.happens(probability, from.linkRandom);
             case Loss.Bursty bursty -> losesInBursts(bursty, from, (pair(from.index, to.index) << 2) + place);
         };
     }
 
     private boolean losesInBursts(Loss.Bursty loss, Host from, long key) {
         boolean bad = inBurst.contains(key);
-        if (Draws.happens(bad ? loss.toGood() : loss.toBad(), from.linkRandom)) {
+        if (Rng.happens(bad ? loss.toGood() : loss.toBad(), from.linkRandom)) {
             bad = !bad;
             if (bad) inBurst.add(key);
             else inBurst.remove(key);
         }
-        return Draws.happens(bad ? loss.lossBad() : loss.lossGood(), from.linkRandom);
+        return Rng.happens(bad ? loss.lossBad() : loss.lossGood(), from.linkRandom);
     }
 
     private static long pair(int from, int to) {

@@ -16,8 +16,8 @@ public interface Observer {
     default void handled(long atNanos, Host host) {}
 
     /** A datagram from {@code from} to {@code to} will not arrive. */
-    default void dropped(long atNanos, Host from, Address to, int sizeBytes, Drop why) {}
+    default void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason reason) {}
 
     /** A host was started, crashed, paused, moved or the like. */
-    default void happened(long atNanos, Host host, String what) {}
+    default void hostEvent(long atNanos, Host host, String description) {}
 }

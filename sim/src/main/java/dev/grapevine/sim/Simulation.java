@@ -33,12 +33,12 @@ public final class Simulation {
     private final long seed;
     private final SplittableGenerator hostRandom;
     private final SplittableGenerator scenarioRandom;
-    private final Agenda agenda = new Agenda();
+    private final EventQueue agenda = new EventQueue();
     private final TraceHash hash = new TraceHash();
     private final Network network = new Network();
-    private final Datagrams datagrams = new Datagrams(this);
-    private final Streams streams = new Streams(this);
-    private final Processes processes = new Processes(this);
+    private final UdpTransport datagrams = new UdpTransport(this);
+    private final TcpTransport streams = new TcpTransport(this);
+    private final MachineDriver processes = new MachineDriver(this);
     private final List<Host> hosts = new ArrayList<>();
     private final List<Host> hostView = Collections.unmodifiableList(hosts);
     private final Map<Address, Host> byAddress = new HashMap<>(); // looked up, never iterated
@@ -49,7 +49,7 @@ public final class Simulation {
 
     private Simulation(long seed) {
         this.seed = seed;
-        SplittableGenerator root = Draws.generator(seed);
+        SplittableGenerator root = Rng.generator(seed);
         hostRandom = root.split();
         scenarioRandom = root.split();
     }
@@ -80,7 +80,7 @@ public final class Simulation {
         Host host = new Host(hosts.size(), address, factory, hostRandom.split());
         hosts.add(host);
         byAddress.put(address, host);
-        agenda.add(nowNanos + delay.toNanos(), Agenda.BOOT, host.index, host.epoch, null);
+        agenda.add(nowNanos + delay.toNanos(), EventQueue.BOOT, host.index, host.epoch, null);
         return host;
     }
 
@@ -126,10 +126,10 @@ public final class Simulation {
     }
 
     /** Gives a command to a host's machine, now. The command is refused if the host runs none. */
-    public Reply command(Host host, Command command) {
-        Reply reply = new Reply();
+    public CommandResult command(Host host, Command command) {
+        CommandResult reply = new CommandResult();
         agenda.add(
-                nowNanos, Agenda.COMMAND, host.index, host.epoch, new Processes.Asked(nextCommand++, command, reply));
+                nowNanos, EventQueue.COMMAND, host.index, host.epoch, new MachineDriver.Asked(nextCommand++, command, reply));
         return reply;
     }
 
@@ -145,7 +145,7 @@ public final class Simulation {
      */
     public void at(long atNanos, Runnable action) {
         if (atNanos < nowNanos) throw new IllegalArgumentException(atNanos + " ns is before now, " + nowNanos + " ns");
-        agenda.add(atNanos, Agenda.ACTION, -1, 0, action);
+        agenda.add(atNanos, EventQueue.ACTION, -1, 0, action);
     }
 
     /** Runs the next event; false if there is none. */
@@ -303,7 +303,7 @@ public final class Simulation {
         Host receiver = byAddress.get(to);
         if (receiver == null) return;
         hash.add(packet.array(), packet.arrayOffset() + packet.position(), packet.remaining());
-        agenda.add(nowNanos, Agenda.DATAGRAM, receiver.index, 0, datagrams.packet(from, receiver, to, packet));
+        agenda.add(nowNanos, EventQueue.DATAGRAM, receiver.index, 0, datagrams.packet(from, receiver, to, packet));
     }
 
     /** Gives a host another address. Packets on their way to the old one are lost, unless another host has taken it. */
@@ -328,7 +328,7 @@ public final class Simulation {
 
     // For the parts of the network.
 
-    Agenda agenda() {
+    EventQueue agenda() {
         return agenda;
     }
 
@@ -336,11 +336,11 @@ public final class Simulation {
         return hash;
     }
 
-    Datagrams datagrams() {
+    UdpTransport datagrams() {
         return datagrams;
     }
 
-    Streams streams() {
+    TcpTransport streams() {
         return streams;
     }
 
@@ -355,14 +355,14 @@ public final class Simulation {
 
     /** Runs an action at a moment, on behalf of a host. */
     void schedule(long atNanos, Host host, Runnable action) {
-        agenda.add(atNanos, Agenda.STREAM, host.index, 0, action);
+        agenda.add(atNanos, EventQueue.STREAM, host.index, 0, action);
     }
 
     void give(Host host, Input input) {
         processes.give(host, input, null);
     }
 
-    void dropped(Host from, Address to, int sizeBytes, Drop why) {
+    void dropped(Host from, Address to, int sizeBytes, DropReason why) {
         hash.add(why.ordinal());
         for (Observer observer : observers) observer.dropped(nowNanos, from, to, sizeBytes, why);
     }
@@ -370,18 +370,18 @@ public final class Simulation {
     void happened(Host host, String what) {
         hash.add(nowNanos);
         hash.add(what);
-        for (Observer observer : observers) observer.happened(nowNanos, host, what);
+        for (Observer observer : observers) observer.hostEvent(nowNanos, host, what);
     }
 
     private void dispatch(byte kind, int index, int epoch, @Nullable Object item) {
         switch (kind) {
-            case Agenda.TICK -> processes.tick(hosts.get(index), epoch);
-            case Agenda.DATAGRAM -> arrive(hosts.get(index), (Packet) held(item));
-            case Agenda.STREAM, Agenda.ACTION -> ((Runnable) held(item)).run();
-            case Agenda.COMMAND -> processes.ask(hosts.get(index), epoch, (Processes.Asked) held(item));
-            case Agenda.RESOLVED -> processes.resolved(hosts.get(index), epoch, (Input.Resolved) held(item));
-            case Agenda.BOOT -> processes.bootIfNew(hosts.get(index), epoch);
-            case Agenda.WORK -> processes.work(hosts.get(index), epoch);
+            case EventQueue.TICK -> processes.tick(hosts.get(index), epoch);
+            case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) held(item));
+            case EventQueue.STREAM, EventQueue.ACTION -> ((Runnable) held(item)).run();
+            case EventQueue.COMMAND -> processes.ask(hosts.get(index), epoch, (MachineDriver.Asked) held(item));
+            case EventQueue.RESOLVED -> processes.resolved(hosts.get(index), epoch, (Input.Resolved) held(item));
+            case EventQueue.BOOT -> processes.bootIfNew(hosts.get(index), epoch);
+            case EventQueue.WORK -> processes.work(hosts.get(index), epoch);
             default -> throw new IllegalStateException("kind " + kind);
         }
     }
@@ -398,7 +398,7 @@ public final class Simulation {
                     hosts.get(packet.fromHost),
                     packet.to,
                     packet.sizeBytes,
-                    host == null ? Drop.NO_SUCH_HOST : Drop.NOBODY_LISTENS);
+                    host == null ? DropReason.NO_SUCH_HOST : DropReason.NO_LISTENER);
             datagrams.release(packet);
         } else if (host.blocked) {
             host.heldIn.add(packet);

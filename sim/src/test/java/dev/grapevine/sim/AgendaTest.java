@@ -12,7 +12,7 @@ class AgendaTest {
 
     @Test
     void entriesComeOutByTimeAndThenInTheOrderOfAdding() {
-        Agenda agenda = new Agenda();
+        EventQueue agenda = new EventQueue();
         PriorityQueue<Entry> expected =
                 new PriorityQueue<>(Comparator.comparingLong(Entry::at).thenComparingInt(Entry::order));
         SplittableRandom random = new SplittableRandom(1);
@@ -20,7 +20,7 @@ class AgendaTest {
         for (int i = 0; i < 200_000; i++) {
             if (i < 5_000 || random.nextInt(100) < 50) {
                 long at = now + random.nextInt(50);
-                agenda.add(at, Agenda.TICK, i, 7, null);
+                agenda.add(at, EventQueue.TICK, i, 7, null);
                 expected.add(new Entry(at, i));
             } else if (agenda.poll()) {
                 Entry first = expected.remove();
@@ -34,7 +34,7 @@ class AgendaTest {
 
     @Test
     void anEmptyAgendaHasNothingDue() {
-        Agenda agenda = new Agenda();
+        EventQueue agenda = new EventQueue();
         assertThat(agenda.poll()).isFalse();
         assertThat(agenda.nextNanos()).isEqualTo(Long.MAX_VALUE);
     }

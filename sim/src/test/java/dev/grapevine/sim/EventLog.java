@@ -8,7 +8,7 @@ import java.util.List;
 /** Records the events that machines publish, and the fate of packets. */
 final class EventLog implements Observer {
     final List<String> lines = new ArrayList<>();
-    final int[] drops = new int[Drop.values().length];
+    final int[] drops = new int[DropReason.values().length];
 
     static EventLog of(Simulation sim) {
         EventLog log = new EventLog();
@@ -22,7 +22,7 @@ final class EventLog implements Observer {
     }
 
     @Override
-    public void dropped(long atNanos, Host from, Address to, int sizeBytes, Drop why) {
+    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason why) {
         drops[why.ordinal()]++;
     }
 

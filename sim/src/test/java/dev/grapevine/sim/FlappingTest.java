@@ -26,11 +26,11 @@ class FlappingTest {
     void aPartitionThatComesAndGoesKeepsNobodyOut(int nodes, int apart, int offSeconds, int onSeconds, int seeds) {
         BitSet side = new BitSet();
         side.set(nodes - apart, nodes);
-        Cut cut = Cut.apart(side);
+        Partition cut = Partition.isolate(side);
         for (long seed = 11; seed < 11 + seeds; seed++) {
             Simulation sim = cluster(nodes, seed);
             for (int i = 0; i < 5; i++) {
-                sim.network().cut(cut);
+                sim.network().partition(cut);
                 sim.runFor(Duration.ofSeconds(offSeconds));
                 sim.network().heal(cut);
                 sim.runFor(Duration.ofSeconds(onSeconds));

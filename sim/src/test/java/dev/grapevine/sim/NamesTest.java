@@ -35,7 +35,7 @@ class NamesTest {
         return start -> machine(name, start, start.address());
     }
 
-    private static Machine machine(String name, Start start, Address address) {
+    private static Machine machine(String name, BootContext start, Address address) {
         return TestNodes.node(name, start, address, MembershipSettings.of(Profile.LAN), null);
     }
 
@@ -45,7 +45,7 @@ class NamesTest {
         return host;
     }
 
-    private Reply join(Host host, Host seed) {
+    private CommandResult join(Host host, Host seed) {
         return sim.command(host, new MemberCommand.Join(List.of(seed.address().toString())));
     }
 
@@ -80,9 +80,9 @@ class NamesTest {
         cluster();
         Member before = node(sim.hosts().get(2)).membership().self();
         Host mistake = add("n2");
-        Reply joined = join(mistake, sim.hosts().get(seed));
+        CommandResult joined = join(mistake, sim.hosts().get(seed));
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(joined.refusal())
+        assertThat(joined.rejectionReason())
                 .contains(mistake.address().toString(), before.address().toString(), "name conflict");
         agree();
         if (end.equals("LEAVE")) sim.command(mistake, new MemberCommand.Leave());
@@ -99,9 +99,9 @@ class NamesTest {
         if (waiting) sim.command(first, new MemberCommand.Join(List.of("10.9.9.9:7946")));
         sim.runFor(Duration.ofMinutes(1));
         Host second = add("n2");
-        Reply joined = join(second, first);
+        CommandResult joined = join(second, first);
         sim.runFor(Duration.ofSeconds(3));
-        assertThat(joined.refusal())
+        assertThat(joined.rejectionReason())
                 .contains(first.address().toString(), second.address().toString(), "name conflict");
         assertThat(node(first).membership().conflictingMember()).isNull();
     }
@@ -156,7 +156,7 @@ class NamesTest {
         agree();
         assertThat(node(host).membership().self().generation()).isGreaterThan(life);
         for (LocalWrite update : List.of(first, again, shared, write(host, StateKey.nodeState("n2", "late")))) {
-            Reply seen = sim.command(host, new StateCommand.AwaitReplication(update, -1));
+            CommandResult seen = sim.command(host, new StateCommand.AwaitReplication(update, -1));
             sim.runFor(Duration.ofSeconds(20));
             assertThat(seen.result()).isInstanceOf(ReplicationProgress.class);
         }
@@ -165,7 +165,7 @@ class NamesTest {
     }
 
     private LocalWrite write(Host host, StateKey key) {
-        Reply written = sim.command(host, new StateCommand.Write(key, new byte[] {1}, null, false));
+        CommandResult written = sim.command(host, new StateCommand.Write(key, new byte[] {1}, null, false));
         sim.runFor(Duration.ofMillis(1));
         return (LocalWrite) written.result();
     }
@@ -174,8 +174,8 @@ class NamesTest {
     @ValueSource(ints = {1, 4})
     void ofTwoNodesThatGotOneNameInAPartitionOneStays(int friend) {
         cluster();
-        Cut cut = new Cut.Groups(friend == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
-        sim.network().cut(cut);
+        Partition cut = new Partition.Groups(friend == 1 ? new int[] {0, 0, 1, 1, 1, 0} : new int[] {0, 0, 1, 0, 1, 0});
+        sim.network().partition(cut);
         sim.runFor(Duration.ofSeconds(60));
         Host replacement = add("n2");
         join(replacement, sim.hosts().get(0));

@@ -103,8 +103,8 @@ class OverlaySimulationTest {
     void halvesThatWereApartComeTogetherAgain() {
         start(60);
         sim.runFor(Duration.ofSeconds(20));
-        Cut halves = Cut.parts(60, 2);
-        sim.network().cut(halves);
+        Partition halves = Partition.split(60, 2);
+        sim.network().partition(halves);
         sim.runFor(Duration.ofSeconds(30));
         publish(3, 5);
         sim.runFor(Duration.ofSeconds(5));
@@ -148,9 +148,9 @@ class OverlaySimulationTest {
         sim.runFor(Duration.ofSeconds(40));
         assertThat(rumors).containsOnly(1);
         for (double sum : sums) assertThat(sum).isCloseTo(60, within(0.6));
-        Reply refused = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
+        CommandResult refused = sim.command(sim.hosts().get(7), new StateCommand.TrackConvergence());
         sim.runFor(Duration.ofMillis(1));
-        assertThat(refused.refusal()).contains("not supported with a partial view");
+        assertThat(refused.rejectionReason()).contains("not supported with a partial view");
     }
 
     private double idleBytes() {

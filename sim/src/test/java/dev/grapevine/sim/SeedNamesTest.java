@@ -44,7 +44,7 @@ class SeedNamesTest {
     @ValueSource(ints = {2, 5, 60})
     void aNameThatStandsForAllNodesLeadsToTheOthers(int nodes) {
         add(nodes);
-        sim.network().name(NAME, addresses(0, nodes));
+        sim.network().setDnsRecord(NAME, addresses(0, nodes));
         join(0, nodes);
         sim.runFor(Duration.ofSeconds(10));
         assertThat(liveMembers()).hasSize(nodes).containsOnly(nodes);
@@ -56,7 +56,7 @@ class SeedNamesTest {
         join(0, 3);
         sim.runFor(Duration.ofMinutes(10));
         assertThat(liveMembers()).containsOnly(1);
-        sim.network().name(NAME, addresses(0, 3));
+        sim.network().setDnsRecord(NAME, addresses(0, 3));
         sim.runFor(Duration.ofSeconds(30));
         assertThat(liveMembers()).containsOnly(3);
     }
@@ -64,9 +64,9 @@ class SeedNamesTest {
     @Test
     void halvesThatFormedApartBehindOneNameMeet() {
         add(8);
-        sim.network().name(NAME, addresses(0, 8));
-        Cut cut = new Cut.Groups(new int[] {0, 0, 0, 0, 1, 1, 1, 1});
-        sim.network().cut(cut);
+        sim.network().setDnsRecord(NAME, addresses(0, 8));
+        Partition cut = new Partition.Groups(new int[] {0, 0, 0, 0, 1, 1, 1, 1});
+        sim.network().partition(cut);
         join(0, 8);
         sim.runFor(Duration.ofSeconds(20));
         assertThat(liveMembers()).containsOnly(4);
@@ -78,7 +78,7 @@ class SeedNamesTest {
     @Test
     void aClusterFindsAnotherThatItsNameStandsForOnlyLater() {
         add(6);
-        sim.network().name(NAME, addresses(0, 3));
+        sim.network().setDnsRecord(NAME, addresses(0, 3));
         join(0, 3);
         for (Host host : sim.hosts().subList(3, 6))
             sim.command(
@@ -86,7 +86,7 @@ class SeedNamesTest {
                     new MemberCommand.Join(List.of(addresses(3, 4).getFirst().toString())));
         sim.runFor(Duration.ofMinutes(5));
         assertThat(liveMembers()).containsOnly(3);
-        sim.network().name(NAME, addresses(2, 6));
+        sim.network().setDnsRecord(NAME, addresses(2, 6));
         sim.runFor(Duration.ofMinutes(3));
         assertThat(liveMembers()).containsOnly(6);
     }

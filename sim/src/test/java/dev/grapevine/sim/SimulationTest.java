@@ -32,7 +32,7 @@ class SimulationTest {
                         .reorder(0.1, 50_000_000)
                         .jitter(5_000_000));
         EventLog log = EventLog.of(sim);
-        Reply reply = sim.command(sim.hosts().getFirst(), new Toy.Publish(7));
+        CommandResult reply = sim.command(sim.hosts().getFirst(), new Toy.Publish(7));
         sim.runFor(TEN_SECONDS);
         assertThat(reply.result()).isEqualTo(7L);
         // The residue of feedback and counter 3 is below 2 % (theory §1.7); fan-out 2 and loss move it little.
@@ -55,8 +55,8 @@ class SimulationTest {
                         .loss(new Loss.Bursty(0.05, 0.3, 0.01, 0.5))
                         .duplicate(0.02)
                         .corrupt(0.02));
-        Cut halves = Cut.parts(40, 2);
-        sim.after(Duration.ofMillis(150), () -> sim.network().cut(halves));
+        Partition halves = Partition.split(40, 2);
+        sim.after(Duration.ofMillis(150), () -> sim.network().partition(halves));
         sim.after(Duration.ofMillis(900), () -> sim.network().heal(halves));
         sim.drift(sim.hosts().get(3), 200_000);
         sim.slow(sim.hosts().get(4), Duration.ofMillis(20));
@@ -87,12 +87,12 @@ class SimulationTest {
     void aPartitionKeepsARumorOnItsSideUntilItHeals() {
         Simulation sim = Toy.cluster(20, 1);
         EventLog log = EventLog.of(sim);
-        Cut halves = Cut.parts(20, 2);
-        sim.network().cut(halves);
+        Partition halves = Partition.split(20, 2);
+        sim.network().partition(halves);
         sim.command(sim.hosts().getFirst(), new Toy.Publish(1));
         sim.runFor(TEN_SECONDS);
         assertThat(log.lines).allMatch(line -> Integer.parseInt(line.split(" ")[0]) < 10);
-        assertThat(log.drops[Drop.CUT.ordinal()]).isPositive();
+        assertThat(log.drops[DropReason.PARTITION.ordinal()]).isPositive();
         sim.network().heal(halves);
         sim.command(sim.hosts().getFirst(), new Toy.Publish(2));
         sim.runFor(TEN_SECONDS);
@@ -107,7 +107,7 @@ class SimulationTest {
         first.set(0);
         BitSet second = new BitSet();
         second.set(1);
-        sim.network().cut(new Cut.OneWay(first, second));
+        sim.network().partition(new Partition.OneWay(first, second));
         sim.command(sim.hosts().get(0), new Toy.Publish(1));
         sim.command(sim.hosts().get(1), new Toy.Publish(2));
         sim.runFor(Duration.ofSeconds(2));
@@ -160,7 +160,7 @@ class SimulationTest {
         sim.command(sim.hosts().get(0), new Toy.Publish(1));
         sim.runFor(Duration.ofSeconds(1));
         assertThat(log.count("Heard")).isEqualTo(1);
-        assertThat(log.drops[Drop.NO_SUCH_HOST.ordinal()]).isPositive();
+        assertThat(log.drops[DropReason.NO_SUCH_HOST.ordinal()]).isPositive();
     }
 
     @Test
@@ -227,7 +227,7 @@ class SimulationTest {
             }
         });
         assertThatThrownBy(() -> sim.runFor(TEN_SECONDS))
-                .isInstanceOf(MachineFailure.class)
+                .isInstanceOf(MachineFailureException.class)
                 .hasMessageContaining("seed 42")
                 .hasMessageContaining("boom");
     }

@@ -96,7 +96,7 @@ class StrangerTest {
 
     @Test
     void recordedPacketsThatAreSentAgainHaveNoEffect() {
-        Wiretap tap = Wiretap.on(sim, 5_000);
+        PacketCapture tap = PacketCapture.on(sim, 5_000);
         cluster(KeyRing.of(key(1)));
         busy();
         assertThat(events).hasSizeGreaterThanOrEqualTo(4 * NODES - 1); // a rumor, a message, a query, a leave
@@ -104,10 +104,10 @@ class StrangerTest {
         for (Duration later : List.of(Duration.ofSeconds(1), Duration.ofMinutes(2), Duration.ofHours(1))) {
             sim.runFor(later);
             events.clear();
-            tap.sendAgain(null, null);
+            tap.replayAll(null, null);
             sim.runFor(Duration.ofSeconds(20));
             for (Host host : sim.hosts()) {
-                tap.sendAgain(null, host.address());
+                tap.replayAll(null, host.address());
                 sim.runFor(Duration.ofSeconds(5));
             }
             assertThat(events).as("%s later", later).isEmpty();
@@ -125,14 +125,14 @@ class StrangerTest {
     void theLastPacketsOfAProcessCannotBeHeldBackForDays() {
         cluster(KeyRing.of(key(1)));
         Host sender = sim.hosts().get(2);
-        Wiretap tap = Wiretap.on(sim, 1_000_000);
+        PacketCapture tap = PacketCapture.on(sim, 1_000_000);
         sim.loseSent(sender, new Loss.Independent(1));
         sim.command(sender, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[3]));
         sim.runFor(Duration.ofMillis(10));
         sim.crash(sender);
         sim.runFor(Duration.ofHours(13));
         events.clear();
-        tap.sendAgain(null, null);
+        tap.replayAll(null, null);
         sim.runFor(Duration.ofSeconds(5));
         assertThat(events).isEmpty();
     }
@@ -198,14 +198,14 @@ class StrangerTest {
     @ParameterizedTest(name = "sealed: {0}")
     @ValueSource(booleans = {false, true})
     void anAddressThatHasNotAnsweredGetsAtMostThriceWhatItSent(boolean sealed) {
-        Wiretap tap = Wiretap.on(sim, 5_000);
+        PacketCapture tap = PacketCapture.on(sim, 5_000);
         cluster(sealed ? KeyRing.of(key(1)) : null);
         busy();
         Host fresh = sim.add(node(sealed ? KeyRing.of(key(1)) : null)); // knows none of the packets
         join(fresh);
         sim.runFor(Duration.ofSeconds(5));
         for (Host host : List.of(sim.hosts().get(1), fresh)) {
-            long sent = tap.sendAgain(VICTIM, host.address());
+            long sent = tap.replayAll(VICTIM, host.address());
             sim.runFor(Duration.ofMinutes(1));
             assertThat(victimsBytes).isBetween(1L, 3 * sent);
             victimsBytes = 0;
@@ -251,7 +251,7 @@ class StrangerTest {
     @Test
     void aNodeThatForgetsSendersLosesNoMembers() {
         cluster(KeyRing.of(key(1)));
-        Wiretap tap = Wiretap.on(sim, 1_000);
+        PacketCapture tap = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
         // A clock that jumps again and again makes a node another sender each time, as thousands of restarts would.
         for (int i = 0; i < 4_500; i++) {
@@ -260,7 +260,7 @@ class StrangerTest {
             if (i == 10) events.clear();
         }
         assertThat(liveMembers()).containsOnly(NODES);
-        tap.sendAgain(null, null);
+        tap.replayAll(null, null);
         sim.runFor(Duration.ofSeconds(20));
         assertThat(events).isEmpty();
     }

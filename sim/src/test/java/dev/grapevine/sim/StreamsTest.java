@@ -79,8 +79,8 @@ class StreamsTest {
     @Test
     void aCutStallsAStreamAndTheHealLetsItGoOn() {
         open(10, true);
-        Cut cut = Cut.parts(3, 3);
-        sim.network().cut(cut);
+        Partition cut = Partition.split(3, 3);
+        sim.network().partition(cut);
         sim.runFor(Duration.ofSeconds(2));
         assertThat(log.count("accepted")).isZero();
         sim.network().heal(cut);
@@ -90,7 +90,7 @@ class StreamsTest {
 
     @Test
     void blockedDatagramsLeaveStreamsOpen() {
-        sim.network().cut(Cut.parts(3, 3), Cut.Stops.DATAGRAMS);
+        sim.network().partition(Partition.split(3, 3), Partition.Scope.UDP);
         open(10, true);
         sim.command(client, new Toy.Publish(1));
         sim.runFor(Duration.ofSeconds(1));

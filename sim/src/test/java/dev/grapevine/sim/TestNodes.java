@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
 final class TestNodes {
     private TestNodes() {}
 
-    static Machine lan(Start start) {
+    static Machine lan(BootContext start) {
         return node(start, MembershipSettings.of(Profile.LAN), null);
     }
 
-    static Machine node(Start start, MembershipSettings membership, @Nullable KeyRing keys) {
+    static Machine node(BootContext start, MembershipSettings membership, @Nullable KeyRing keys) {
         return node("n" + start.host(), start, start.address(), membership, keys);
     }
 
     static Machine node(
-            String name, Start start, Address address, MembershipSettings membership, @Nullable KeyRing keys) {
+            String name, BootContext start, Address address, MembershipSettings membership, @Nullable KeyRing keys) {
         long secret = start.random().nextLong();
         NodeSettings settings = new NodeSettings(
                 "sim",

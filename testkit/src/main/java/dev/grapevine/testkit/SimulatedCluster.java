@@ -3,7 +3,7 @@ package dev.grapevine.testkit;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.sim.Cut;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
@@ -279,7 +279,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Partitions these nodes from all others, in both directions. They can still reach each other. */
     public Fault partition(int... side) {
-        return cut("partition: " + names(side) + " | the others", Cut.apart(bits(side)));
+        return cut("partition: " + names(side) + " | the others", Partition.isolate(bits(side)));
     }
 
     /** Partitions the first half of the nodes from the second half. */
@@ -291,7 +291,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Drops all traffic from one node to another, but not in the other direction. */
     public Fault oneWay(int from, int to) {
-        return cut("one way: nothing from " + names(from) + " to " + names(to), new Cut.OneWay(bits(from), bits(to)));
+        return cut("one way: nothing from " + names(from) + " to " + names(to), new Partition.OneWay(bits(from), bits(to)));
     }
 
     private static BitSet bits(int... indexes) {
@@ -306,9 +306,9 @@ public final class SimulatedCluster implements AutoCloseable {
         return names.toString();
     }
 
-    private Fault cut(String description, Cut cut) {
+    private Fault cut(String description, Partition cut) {
         if (!fault(description)) return new Fault(() -> {});
-        simulation.network().cut(cut);
+        simulation.network().partition(cut);
         return new Fault(() -> simulation.network().heal(cut));
     }
 

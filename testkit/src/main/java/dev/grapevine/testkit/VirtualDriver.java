@@ -10,7 +10,7 @@ import dev.grapevine.runtime.Driver;
 import dev.grapevine.runtime.MachineObserver;
 import dev.grapevine.runtime.RuntimeEvent;
 import dev.grapevine.sim.Host;
-import dev.grapevine.sim.Reply;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.Traffic;
 import java.io.IOException;
@@ -116,20 +116,20 @@ final class VirtualDriver implements Driver, VirtualTime.Process {
             return future;
         }
         pending.add(future);
-        Reply reply = simulation.command(host, command);
+        CommandResult reply = simulation.command(host, command);
         // Deferred, since dependent stages may send commands while the machine is still handling this one.
         reply.whenDone(
                 () -> time.after(Duration.ZERO, this, "a dependent stage of a future", () -> complete(future, reply)));
         return future;
     }
 
-    private void complete(CompletableFuture<Object> future, Reply reply) {
+    private void complete(CompletableFuture<Object> future, CommandResult reply) {
         pending.remove(future);
-        String rejection = reply.refusal();
+        String rejection = reply.rejectionReason();
         if (rejection == null) future.complete(reply.result());
         else
             future.completeExceptionally(
-                    reply.brokenLimit() == null ? new RejectedException(rejection) : reply.brokenLimit());
+                    reply.invalidArgument() == null ? new RejectedException(rejection) : reply.invalidArgument());
     }
 
     @Override

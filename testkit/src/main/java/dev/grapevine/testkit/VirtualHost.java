@@ -12,7 +12,7 @@ import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.Start;
+import dev.grapevine.sim.BootContext;
 import dev.grapevine.stack.NodeSettings;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -101,7 +101,7 @@ final class VirtualHost implements Environment, Binding, MachineFactory {
     public void close() {}
 
     @Override
-    public Machine start(Start start) {
+    public Machine start(BootContext start) {
         if (driver == null) throw new IllegalStateException("no node was started on " + host);
         return driver.machine();
     }

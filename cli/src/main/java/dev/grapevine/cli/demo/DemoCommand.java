@@ -11,8 +11,8 @@ import dev.grapevine.membership.MembershipEvent.MemberChanged;
 import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.rumor.Rumor;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.sim.epidemic.Contacts;
-import dev.grapevine.sim.epidemic.PeriodOracle;
+import dev.grapevine.sim.epidemic.ContactOrder;
+import dev.grapevine.sim.epidemic.ConvergenceEstimate;
 import dev.grapevine.stack.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -332,7 +332,7 @@ public final class DemoCommand implements Callable<Integer> {
         var mode = dev.grapevine.sim.epidemic.Exchange.of(modeName());
         int peers = Math.min(fanout, nodeCount - 1);
         // A fixed seed keeps the estimate reproducible.
-        return PeriodOracle.estimate(nodeCount, mode, peers, Contacts.AT_ONCE, push, pull, runs, 1)
+        return ConvergenceEstimate.estimate(nodeCount, mode, peers, ContactOrder.CONCURRENT, push, pull, runs, 1)
                 .mean();
     }
 

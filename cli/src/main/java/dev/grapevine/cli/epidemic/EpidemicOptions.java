@@ -5,9 +5,9 @@ import dev.grapevine.sim.epidemic.Clock;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Exchange;
 import dev.grapevine.sim.epidemic.Experiment;
-import dev.grapevine.sim.epidemic.Link;
-import dev.grapevine.sim.epidemic.Rumor;
-import dev.grapevine.sim.epidemic.Spread;
+import dev.grapevine.sim.epidemic.LinkReliability;
+import dev.grapevine.sim.epidemic.StopRule;
+import dev.grapevine.sim.epidemic.Dissemination;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
@@ -71,8 +71,8 @@ final class EpidemicOptions {
         if (nodes > 0 && live == 0)
             throw new IllegalArgumentException("a crash of " + crash + " leaves none of " + nodes + " nodes");
         Exchange way = exchange != null ? Exchange.of(exchange) : given == 0 ? Exchange.PUSH_PULL : Exchange.PUSH;
-        Spread spread = spread();
-        Epidemic epidemic = new Epidemic(nodes, live, way, fanout(), Clock.of(clock), Link.losing(loss));
+        Dissemination spread = spread();
+        Epidemic epidemic = new Epidemic(nodes, live, way, fanout(), Clock.of(clock), LinkReliability.withLoss(loss));
         long bytes = bytes(epidemic, spread);
         // Arrays live in the old generation, which has two thirds of the heap.
         if (bytes + bytes / 2 > Runtime.getRuntime().maxMemory())
@@ -114,32 +114,32 @@ final class EpidemicOptions {
         return rule == null ? 1 : MEMBERLIST_FANOUT;
     }
 
-    private Spread spread() {
-        if (rumor != null) return new Spread.Mongering(Rumor.of(rumor));
+    private Dissemination spread() {
+        if (rumor != null) return new Dissemination.RumorMongering(StopRule.of(rumor));
         if (overlay != null) {
             if (!overlay.startsWith("regular:"))
                 throw new IllegalArgumentException("unknown overlay '" + overlay + "': give regular:D, D links a node");
-            return new Spread.Flooding(number("the D of regular:D", after(overlay), 1000));
+            return new Dissemination.Flooding(number("the D of regular:D", after(overlay), 1000));
         }
-        if (forward == null) return new Spread.AntiEntropy();
-        if (forward.startsWith("infect-and-die:")) return new Spread.InfectAndDie();
-        if (forward.equals("memberlist")) return new Spread.Retransmit(MEMBERLIST_MULTIPLIER);
+        if (forward == null) return new Dissemination.AntiEntropy();
+        if (forward.startsWith("infect-and-die:")) return new Dissemination.InfectAndDie();
+        if (forward.equals("memberlist")) return new Dissemination.Retransmit(MEMBERLIST_MULTIPLIER);
         if (forward.startsWith("memberlist:"))
-            return new Spread.Retransmit(number("memberlist's multiplier", after(forward), 100));
+            return new Dissemination.Retransmit(number("memberlist's multiplier", after(forward), 100));
         throw new IllegalArgumentException("unknown rule '" + forward + "': infect-and-die:K or memberlist:MULTIPLIER");
     }
 
     /** Roughly the memory that the runs need, bytes. Each thread has one run at a time. */
-    private long bytes(Epidemic epidemic, Spread spread) {
+    private long bytes(Epidemic epidemic, Dissemination spread) {
         long n = epidemic.nodes();
         long each = Integer.valueOf(1).equals(runs) ? 1 : threads;
         return switch (spread) {
-            case Spread.AntiEntropy() ->
+            case Dissemination.AntiEntropy() ->
                 (epidemic.clock() == Clock.SYNCHRONOUS && n >= 1 << 19 ? n / 4 : each * n / 4) + (32 << 20);
-            case Spread.Mongering mongering -> each * n * 4 + (32 << 20);
-            case Spread.InfectAndDie() -> each * n * 9 + (32 << 20);
-            case Spread.Retransmit retransmit -> each * n * 9 + (32 << 20);
-            case Spread.Flooding(int degree) -> each * n * (8L * degree + 12) + (32 << 20);
+            case Dissemination.RumorMongering mongering -> each * n * 4 + (32 << 20);
+            case Dissemination.InfectAndDie() -> each * n * 9 + (32 << 20);
+            case Dissemination.Retransmit retransmit -> each * n * 9 + (32 << 20);
+            case Dissemination.Flooding(int degree) -> each * n * (8L * degree + 12) + (32 << 20);
         };
     }
 

@@ -3,11 +3,11 @@ package dev.grapevine.cli.epidemic;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.sim.epidemic.Clock;
-import dev.grapevine.sim.epidemic.Spread;
-import dev.grapevine.sim.epidemic.SpreadTree;
+import dev.grapevine.sim.epidemic.Dissemination;
+import dev.grapevine.sim.epidemic.PropagationTree;
 import dev.grapevine.sim.epidemic.Summary;
 import dev.grapevine.sim.epidemic.Theory;
-import dev.grapevine.sim.epidemic.Theory.Measure;
+import dev.grapevine.sim.epidemic.Theory.Metric;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -42,7 +42,7 @@ final class EpidemicPage {
                 "Runs",
                 "How many " + result.unit() + " each run took until the last node was reached.",
                 result.unit(),
-                summary.roundsOfRuns(),
+                summary.roundsPerRun(),
                 BINS,
                 Double.MAX_VALUE);
         tree(page, result);
@@ -58,18 +58,18 @@ final class EpidemicPage {
     }
 
     private static List<List<String>> rows(EpidemicResult result) {
-        List<Measure> measures = new ArrayList<>(List.of(Measure.ROUNDS, Measure.T_AVE, Measure.PAYLOADS_PER_NODE));
-        if (result.experiment().spread() instanceof Spread.AntiEntropy) measures.add(Measure.PAYLOADS_PER_DELIVERY);
-        else measures.addAll(List.of(Measure.RESIDUE, Measure.REACHED, Measure.COMPLETE));
+        List<Metric> measures = new ArrayList<>(List.of(Metric.ROUNDS, Metric.T_AVE, Metric.PAYLOADS_PER_NODE));
+        if (result.experiment().spread() instanceof Dissemination.AntiEntropy) measures.add(Metric.PAYLOADS_PER_DELIVERY);
+        else measures.addAll(List.of(Metric.RESIDUE, Metric.REACHED, Metric.COMPLETE));
         return measures.stream().map(measure -> row(result, measure)).toList();
     }
 
-    private static List<String> row(EpidemicResult result, Measure measure) {
-        Summary.Figure figure = measure.of(result.summary());
+    private static List<String> row(EpidemicResult result, Metric measure) {
+        Summary.Statistic figure = measure.of(result.summary());
         String value = "";
         String section = "";
         for (Theory.Reference reference :
-                Theory.about(result.epidemic(), result.experiment().spread())) {
+                Theory.referencesFor(result.epidemic(), result.experiment().spread())) {
             if (reference.measure() != measure) continue;
             value = Numbers.format(reference.value());
             section = "§" + reference.section() + (reference.runs() == 0 ? ", exact" : "");
@@ -82,7 +82,7 @@ final class EpidemicPage {
                 section);
     }
 
-    private static String words(Measure measure, String unit) {
+    private static String words(Metric measure, String unit) {
         return switch (measure) {
             case ROUNDS -> unit + " until the last node is reached";
             case ROUNDS_TO_QUIET -> unit + " until the last message";
@@ -121,8 +121,8 @@ final class EpidemicPage {
                 "simulated, mean and range of the runs",
                 ours,
                 false,
-                percent(summary.least()),
-                percent(summary.most())));
+                percent(summary.minCurve()),
+                percent(summary.maxCurve())));
         if (theory.length > 0) lines.add(new Page.Line("theory (mean field)", theory, true));
         page.lines(
                 "Infection curve",
@@ -139,8 +139,8 @@ final class EpidemicPage {
     }
 
     private static void tree(Page page, EpidemicResult result) {
-        if (!(result.experiment().spread() instanceof Spread.AntiEntropy)) return;
-        SpreadTree tree = SpreadTree.of(result.epidemic(), SHOWN_NODES, result.seed());
+        if (!(result.experiment().spread() instanceof Dissemination.AntiEntropy)) return;
+        PropagationTree tree = PropagationTree.of(result.epidemic(), SHOWN_NODES, result.seed());
         int nodes = tree.node().length; // it reaches all
         String note = "One epidemic by the same rules"
                 + (nodes < result.epidemic().nodes() ? " among " + nodes + " nodes" : "")

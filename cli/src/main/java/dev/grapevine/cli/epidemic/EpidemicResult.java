@@ -3,7 +3,7 @@ package dev.grapevine.cli.epidemic;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Experiment;
-import dev.grapevine.sim.epidemic.Spread;
+import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Summary;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
     }
 
     String unit() {
-        if (experiment.spread() instanceof Spread.Flooding) return "hops";
+        if (experiment.spread() instanceof Dissemination.Flooding) return "hops";
         return switch (epidemic().clock()) {
             case SYNCHRONOUS -> "rounds";
             case POISSON, PERIODIC -> "periods";
@@ -58,21 +58,21 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
 
     String title() {
         String rule = switch (experiment.spread()) {
-            case Spread.AntiEntropy() -> epidemic().exchange().word();
-            case Spread.Mongering(var rumor) -> epidemic().exchange().word() + " rumor mongering, " + rumor.word();
-            case Spread.InfectAndDie() -> "infect and die";
-            case Spread.Retransmit(int multiplier) -> "memberlist's rule, multiplier " + multiplier;
-            case Spread.Flooding(int degree) -> "flooding, random regular graph of degree " + degree;
+            case Dissemination.AntiEntropy() -> epidemic().exchange().label();
+            case Dissemination.RumorMongering(var rumor) -> epidemic().exchange().label() + " rumor mongering, " + rumor.label();
+            case Dissemination.InfectAndDie() -> "infect and die";
+            case Dissemination.Retransmit(int multiplier) -> "memberlist's rule, multiplier " + multiplier;
+            case Dissemination.Flooding(int degree) -> "flooding, random regular graph of degree " + degree;
         };
         return Numbers.format(epidemic().nodes()) + (epidemic().nodes() == 1 ? " node" : " nodes")
                 + (epidemic().live() == epidemic().nodes()
                         ? ""
                         : " (" + Numbers.format(epidemic().live()) + " of them live)")
                 + ", " + rule
-                + (experiment.spread() instanceof Spread.Flooding
+                + (experiment.spread() instanceof Dissemination.Flooding
                         ? ""
                         : ", fanout " + epidemic().fanout())
-                + ", " + epidemic().clock().word() + " clock"
+                + ", " + epidemic().clock().label() + " clock"
                 + (options.loss == 0 ? "" : ", " + Numbers.format(100 * options.loss) + " % loss")
                 + "; " + summary.runs() + " of " + experiment.runs() + (experiment.runs() == 1 ? " run" : " runs")
                 + ", seed " + seed;
@@ -82,10 +82,10 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
         boolean any = summary.runs() > 0;
         return new Document(
                 epidemic().nodes(),
-                epidemic().exchange().word(),
+                epidemic().exchange().label(),
                 epidemic().fanout(),
                 options.loss,
-                epidemic().clock().word(),
+                epidemic().clock().label(),
                 summary.runs(),
                 seed,
                 any

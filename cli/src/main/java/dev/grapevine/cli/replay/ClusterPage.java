@@ -121,7 +121,7 @@ final class ClusterPage {
                     column(change.member(), columns, members),
                     code(change.status()),
                     NodeRun.seconds(change.atNanos()),
-                    change.note()));
+                    change.reason()));
         return Map.of(
                 "at", result.seconds(),
                 "end", NodeRun.seconds(replay.endNanos()),
@@ -133,9 +133,9 @@ final class ClusterPage {
 
     private static List<Map<String, Object>> rumors(ClusterReplay replay) {
         List<Map<String, Object>> rumors = new ArrayList<>();
-        for (ClusterReplay.Route route : replay.routes()) {
+        for (ClusterReplay.RumorTrace route : replay.rumorTraces()) {
             List<Map<String, Object>> heard = new ArrayList<>();
-            for (ClusterReplay.Heard each : route.heard()) {
+            for (ClusterReplay.Delivery each : route.deliveries()) {
                 Map<String, Object> one = new LinkedHashMap<>();
                 one.put("n", each.node());
                 one.put("f", each.from());

@@ -89,7 +89,7 @@ record ClusterResult(
                     node.problem(),
                     NodeRun.seconds(node.startNanos()),
                     NodeRun.seconds(node.endNanos()),
-                    node.endedInOrder(),
+                    node.closedCleanly(),
                     uncertainty,
                     view != null ? "running" : atNanos < node.startNanos() ? "not started" : "stopped",
                     view == null ? null : view(view, columns)));
@@ -122,9 +122,9 @@ record ClusterResult(
 
     private static List<RumorLine> rumors(ClusterReplay replay, long atNanos) {
         List<RumorLine> rumors = new ArrayList<>();
-        for (ClusterReplay.Route route : replay.routes()) {
+        for (ClusterReplay.RumorTrace route : replay.rumorTraces()) {
             List<HeardLine> heard = new ArrayList<>();
-            for (ClusterReplay.Heard each : route.heard()) {
+            for (ClusterReplay.Delivery each : route.deliveries()) {
                 if (each.atNanos() > atNanos) continue;
                 Integer from = each.from();
                 heard.add(new HeardLine(

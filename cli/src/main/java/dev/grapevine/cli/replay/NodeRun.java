@@ -8,7 +8,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.KeyFinder;
-import dev.grapevine.sim.replay.Difference;
+import dev.grapevine.sim.replay.Divergence;
 import dev.grapevine.sim.replay.NodeReplay;
 import dev.grapevine.sim.replay.Recording;
 import dev.grapevine.sim.replay.Replay;
@@ -68,13 +68,13 @@ final class NodeRun {
             atNanos = next.nowNanos();
             kinds.merge(next.input().getClass().getSimpleName(), 1L, Long::sum);
             String effects = next.result().effects().length + " effects";
-            line(atNanos, recording.number(), "<- " + Replay.describe(next.input()) + "; " + effects);
-            for (MembershipEvent event : recording.found()) {
+            line(atNanos, recording.inputIndex(), "<- " + Replay.describe(next.input()) + "; " + effects);
+            for (MembershipEvent event : recording.membershipEvents()) {
                 findings.add(event);
                 events.merge(EventNames.name(event), 1L, Long::sum);
-                line(atNanos, recording.number(), " * " + EventNames.sentence(event));
+                line(atNanos, recording.inputIndex(), " * " + EventNames.sentence(event));
                 if (breakAt != null && broke == null && EventNames.matches(breakAt, event))
-                    broke = broke(event, recording.number(), atNanos, findings.why(EventNames.subject(event)));
+                    broke = broke(event, recording.inputIndex(), atNanos, findings.why(EventNames.subject(event)));
             }
         }
         return result((System.nanoTime() - began) / 1e6, atNanos, findings.members());
@@ -134,21 +134,21 @@ final class NodeRun {
                 replay.inputs(),
                 seconds(atNanos),
                 Math.round(wallMillis * 10) / 10.0,
-                different(replay.difference()),
-                replay.obstacle(),
+                different(replay.divergence()),
+                replay.incompleteReason(),
                 broke,
                 kinds,
                 effects,
                 events,
                 recording.tornBytes(),
-                recording.ended(),
+                recording.closedCleanly(),
                 members);
     }
 
-    private static ReplayResult.@Nullable Different different(@Nullable Difference found) {
+    private static ReplayResult.@Nullable Different different(@Nullable Divergence found) {
         if (found == null) return null;
         return new ReplayResult.Different(
-                found.input(), seconds(found.atNanos()), found.place(), found.given(), found.what());
+                found.input(), seconds(found.atNanos()), found.location(), found.inputDescription(), found.detail());
     }
 
     private List<ReplayResult.MemberLine> members() {

@@ -7,8 +7,8 @@ import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.Seeds;
-import dev.grapevine.sim.scenario.Breach;
-import dev.grapevine.sim.scenario.Hunt;
+import dev.grapevine.sim.scenario.Violation;
+import dev.grapevine.sim.scenario.SeedSearch;
 import dev.grapevine.sim.scenario.ScenarioException;
 import java.io.IOException;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class HuntCommand implements Callable<Integer> {
         AtomicLong done = new AtomicLong();
         long began = System.nanoTime();
         try (InterruptHandler interruption = new InterruptHandler()) {
-            Hunt.Found found;
+            SeedSearch.Counterexample found;
             try (Progress progress = output.progress("seeds", seeds)) {
                 found = hunt(
                         interruption.cancelled(), count -> progress.stepTo(done.accumulateAndGet(count, Math::max)));
@@ -74,9 +74,9 @@ public final class HuntCommand implements Callable<Integer> {
                 page.outcome(whole, whole ? "No rule was broken." : "Stopped; no rule was broken so far.");
                 return output.show(new Result(done.get(), seconds, whole, null, null, null), page, whole);
             }
-            page.text("Seed " + found.seed() + " breaks a rule; made small in " + found.tries() + " runs:");
+            page.text("Seed " + found.seed() + " breaks a rule; made small in " + found.attempts() + " runs:");
             List<String> breaches =
-                    found.outcome().breaches().stream().map(Breach::toString).toList();
+                    found.outcome().violations().stream().map(Violation::toString).toList();
             breaches.forEach(breach -> page.outcome(false, "BROKEN " + breach));
             String replay = ScenarioOptions.replay(options.scenario, found.seed(), found.settings());
             Result result = new Result(done.get(), seconds, whole, found.seed(), breaches, replay);
@@ -84,8 +84,8 @@ public final class HuntCommand implements Callable<Integer> {
         }
     }
 
-    private Hunt.@Nullable Found hunt(AtomicBoolean stop, LongConsumer done) throws InterruptedException {
-        Hunt hunt = new Hunt(options.scenario, options.settings());
+    private SeedSearch.@Nullable Counterexample hunt(AtomicBoolean stop, LongConsumer done) throws InterruptedException {
+        SeedSearch hunt = new SeedSearch(options.scenario, options.settings());
         if (engines.spark == null) return hunt.run(first, seeds, engines.threads, stop, done);
         try (Engine engine = engines.open(output)) {
             long[] count = {0};

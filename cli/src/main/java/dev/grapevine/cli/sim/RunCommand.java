@@ -4,9 +4,9 @@ import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import dev.grapevine.cli.output.InterruptHandler;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
-import dev.grapevine.sim.scenario.Breach;
-import dev.grapevine.sim.scenario.Chronicle;
-import dev.grapevine.sim.scenario.Outcome;
+import dev.grapevine.sim.scenario.Violation;
+import dev.grapevine.sim.scenario.Timeline;
+import dev.grapevine.sim.scenario.ScenarioResult;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioRun;
 import java.io.IOException;
@@ -57,14 +57,14 @@ public final class RunCommand implements Callable<Integer> {
         long seed = output.seed(1);
         Scenario scenario = output.validated(() -> Scenario.read(options.scenario, seed, options.settings()));
         ScenarioRun run = new ScenarioRun(scenario);
-        Chronicle chronicle = output.hasReport() ? run.chronicle() : null;
+        Timeline chronicle = output.hasReport() ? run.timeline() : null;
         long began = System.nanoTime();
         try (InterruptHandler interruption = new InterruptHandler()) {
             try (Progress progress = output.progress("simulated ms", scenario.durationNanos() / 1_000_000)) {
                 while (!interruption.cancelled().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
                     progress.stepTo(run.nowNanos() / 1_000_000);
             }
-            Outcome outcome = run.finish();
+            ScenarioResult outcome = run.finish();
             double wallSeconds = (System.nanoTime() - began) / 1e9;
             boolean whole = run.nowNanos() >= scenario.durationNanos();
             Result result = new Result(
@@ -77,10 +77,10 @@ public final class RunCommand implements Callable<Integer> {
                     wallSeconds,
                     outcome.events(),
                     Math.round(outcome.events() / wallSeconds),
-                    outcome.breaches().stream().map(Breach::toString).toList(),
+                    outcome.violations().stream().map(Violation::toString).toList(),
                     ScenarioOptions.replay(options.scenario, seed, options.settings()),
                     outcome.metrics());
-            return output.show(result, ScenarioPage.of(result, run, chronicle), outcome.isGood() && whole);
+            return output.show(result, ScenarioPage.of(result, run, chronicle), outcome.passed() && whole);
         }
     }
 }

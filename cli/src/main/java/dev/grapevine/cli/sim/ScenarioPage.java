@@ -2,10 +2,10 @@ package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.sim.scenario.Chronicle;
+import dev.grapevine.sim.scenario.Timeline;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioRun;
-import dev.grapevine.sim.scenario.Story;
+import dev.grapevine.sim.scenario.PropagationTrace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -31,10 +31,10 @@ final class ScenarioPage {
             Map.entry("falsePositivesByHealthy", "healthy members failed by healthy ones"),
             Map.entry("falsePositivesByUnhealthy", "healthy members failed by unhealthy ones"),
             Map.entry("liveMembersFailed", "live members that somebody declared failed, pauses included"),
-            Map.entry("settledBytesPerNodeAndSecond", "bytes sent by a node and second, from 5 s after the last start"),
-            Map.entry("bytesPerNodeAndSecond", "bytes sent"),
-            Map.entry("bytesReceivedPerNodeAndSecond", "bytes received"),
-            Map.entry("packetsPerNodeAndSecond", "datagrams sent"),
+            Map.entry("settledBytesPerNodePerSecond", "bytes sent by a node and second, from 5 s after the last start"),
+            Map.entry("bytesPerNodePerSecond", "bytes sent"),
+            Map.entry("bytesReceivedPerNodePerSecond", "bytes received"),
+            Map.entry("packetsPerNodePerSecond", "datagrams sent"),
             Map.entry("joinedSeconds", "all joined, s after the last start"),
             Map.entry("convergedSeconds", "all views equal, s after the last fault"),
             Map.entry("seedShare", "first node's sending while all joined, × mean"),
@@ -43,13 +43,13 @@ final class ScenarioPage {
             Map.entry("stateStaleSeconds", "age of the oldest missing update"),
             Map.entry("stateMeanStaleSeconds", "mean age of the oldest missing update, s"),
             Map.entry("stateAwaitSeconds", "a write is known to be everywhere"),
-            Map.entry("stateBytesPerNodeAndSecond", "bytes sent for replicated state"),
+            Map.entry("stateBytesPerNodePerSecond", "bytes sent for replicated state"),
             Map.entry("stateConvergedSeconds", "all states equal, s after the last write and fault"));
 
     private ScenarioPage() {}
 
     /** @param chronicle null without drawings */
-    static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Chronicle chronicle) {
+    static Page of(RunCommand.Result result, ScenarioRun run, @Nullable Timeline chronicle) {
         Page page =
                 new Page(result.scenario() + ": " + Numbers.format(result.nodes()) + " nodes, seed " + result.seed());
         page.text(Numbers.format(result.simulatedSeconds()) + " s simulated in " + Numbers.format(result.wallSeconds())
@@ -57,7 +57,7 @@ final class ScenarioPage {
                 + Numbers.format(result.eventsPerSecond()) + " events a second");
         tables(page, result);
         if (chronicle != null) {
-            story(page, chronicle.story(), run.scenario());
+            story(page, chronicle.propagationTrace(), run.scenario());
             page.histogram(
                     "Detection times",
                     "From a crash until a living member detected it, over all pairs of the two.",
@@ -120,7 +120,7 @@ final class ScenarioPage {
     }
 
     /** Draws how one update spread, beside the theory of a push to as many peers in each gossip round. */
-    private static void story(Page page, @Nullable Story story, Scenario scenario) {
+    private static void story(Page page, @Nullable PropagationTrace story, Scenario scenario) {
         if (story == null || story.tree().node().length == 0) return;
         double[] at = story.tree().at();
         double period = scenario.gossipNanos() / SECOND;
@@ -175,7 +175,7 @@ final class ScenarioPage {
         return Arrays.copyOf(shares, rounds + 1);
     }
 
-    private static void load(Page page, Chronicle chronicle) {
+    private static void load(Page page, Timeline chronicle) {
         double[] sent = chronicle.sentPerSecond();
         double[] received = chronicle.receivedPerSecond();
         Arrays.sort(sent);
@@ -192,8 +192,8 @@ final class ScenarioPage {
                 List.of(new Page.Line("sent", sent, false), new Page.Line("received", received, true)));
     }
 
-    private static void seconds(Page page, Chronicle chronicle) {
-        double[] x = column(chronicle, Chronicle.Second::at);
+    private static void seconds(Page page, Timeline chronicle) {
+        double[] x = column(chronicle, Timeline.Second::at);
         if (x.length < 2) return;
         page.lines(
                 "Bytes over time",
@@ -202,8 +202,8 @@ final class ScenarioPage {
                 x,
                 "B/s",
                 List.of(
-                        new Page.Line("mean of the nodes", column(chronicle, Chronicle.Second::meanBytes), false),
-                        new Page.Line("the busiest node", column(chronicle, Chronicle.Second::maxBytes), true)));
+                        new Page.Line("mean of the nodes", column(chronicle, Timeline.Second::meanBytes), false),
+                        new Page.Line("the busiest node", column(chronicle, Timeline.Second::maxBytes), true)));
         page.lines(
                 "Members seen alive",
                 "How many members the running nodes believed alive or suspect, beside how many ran.",
@@ -211,13 +211,13 @@ final class ScenarioPage {
                 x,
                 "members",
                 List.of(
-                        new Page.Line("mean view", column(chronicle, Chronicle.Second::meanView), false),
-                        new Page.Line("smallest view", column(chronicle, Chronicle.Second::smallestView), true),
-                        new Page.Line("largest view", column(chronicle, Chronicle.Second::largestView), true),
-                        new Page.Line("running", column(chronicle, Chronicle.Second::running), false)));
+                        new Page.Line("mean view", column(chronicle, Timeline.Second::meanView), false),
+                        new Page.Line("smallest view", column(chronicle, Timeline.Second::smallestView), true),
+                        new Page.Line("largest view", column(chronicle, Timeline.Second::largestView), true),
+                        new Page.Line("running", column(chronicle, Timeline.Second::running), false)));
     }
 
-    private static double[] column(Chronicle chronicle, ToDoubleFunction<Chronicle.Second> of) {
+    private static double[] column(Timeline chronicle, ToDoubleFunction<Timeline.Second> of) {
         return chronicle.seconds().stream().mapToDouble(of).toArray();
     }
 }

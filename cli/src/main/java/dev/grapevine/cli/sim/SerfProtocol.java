@@ -11,7 +11,7 @@ import dev.grapevine.serf.SerfEvent;
 import dev.grapevine.serf.SerfMachine;
 import dev.grapevine.serf.SerfSettings;
 import dev.grapevine.serf.memberlist.NodeAddress;
-import dev.grapevine.sim.Start;
+import dev.grapevine.sim.BootContext;
 import dev.grapevine.sim.scenario.Protocol;
 import dev.grapevine.swim.MemberCommand;
 import java.util.List;
@@ -32,7 +32,7 @@ public final class SerfProtocol implements Protocol {
     }
 
     @Override
-    public Machine start(String cluster, String node, Start start) {
+    public Machine start(String cluster, String node, BootContext start) {
         return new SerfMachine(
                 SerfSettings.of(node, NodeAddress.of(start.address()))
                         .bindPort(start.address().port())

@@ -19,7 +19,7 @@ final class SweepPage {
     /** The measures of a sweep that names none. */
     private static final Map<String, String> WORDS = Map.of(
             "detectionAllSeconds.max", "seconds until all know of a crash",
-            "settledBytesPerNodeAndSecond", "bytes a second and node",
+            "settledBytesPerNodePerSecond", "bytes a second and node",
             "liveMembersFailed", "live members declared failed");
 
     private final Sweep sweep;

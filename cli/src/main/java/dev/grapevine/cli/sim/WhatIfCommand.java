@@ -12,7 +12,7 @@ import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.sim.replay.ClusterReplay;
-import dev.grapevine.sim.replay.RecordedDay;
+import dev.grapevine.sim.replay.RecordedScenario;
 import dev.grapevine.sim.scenario.Scenario;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ public final class WhatIfCommand implements Callable<Integer> {
     record Day(
             String name,
             @Nullable Double secondsUntilAllKnewOfACrash,
-            @Nullable Double bytesPerNodeAndSecond,
+            @Nullable Double bytesPerNodePerSecond,
             @Nullable Double liveMembersDeclaredFailed,
             String broken) {
         static Day of(String name, List<@Nullable Double> values, String broken) {
@@ -77,10 +77,10 @@ public final class WhatIfCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        RecordedDay day;
+        RecordedScenario day;
         try {
             day = ClusterReplay.of(recording, KeyFinder.among(keys.load(output)))
-                    .day();
+                    .recordedScenario();
         } catch (MissingKeyException missing) {
             throw output.usageError(missing.getMessage() + " (give it with --key-file)");
         } catch (RecordingException bad) {

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.sweep;
 
-import dev.grapevine.sim.scenario.Outcome;
+import dev.grapevine.sim.scenario.ScenarioResult;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioRun;
 import java.io.Serializable;
@@ -37,10 +37,10 @@ public record Run(String source, String text, Map<String, String> settings, long
         try {
             ScenarioRun run = new ScenarioRun(scenario());
             while (run.runUntilNanos(run.nowNanos() + SLICE_NANOS)) if (stop.getAsBoolean()) return null;
-            Outcome outcome = run.finish();
+            ScenarioResult outcome = run.finish();
             return new Result(
                     measures.stream().map(name -> value(outcome, name)).toList(),
-                    outcome.isGood() ? "" : outcome.breaches().getFirst().toString());
+                    outcome.passed() ? "" : outcome.violations().getFirst().toString());
         } catch (RuntimeException failed) {
             String why = failed.getMessage() == null ? failed.toString() : failed.getMessage();
             return new Result(
@@ -87,7 +87,7 @@ public record Run(String source, String text, Map<String, String> settings, long
         }
     }
 
-    private static String value(Outcome outcome, String name) {
+    private static String value(ScenarioResult outcome, String name) {
         Object value = outcome.metrics();
         for (String part : name.split("\\.")) value = value instanceof Map<?, ?> group ? group.get(part) : null;
         boolean none = value == null

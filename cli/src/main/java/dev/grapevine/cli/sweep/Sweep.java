@@ -38,7 +38,7 @@ public final class Sweep {
 
     /** What a planner asks for: speed first, then the price, then mistakes. */
     private static final List<String> USUAL =
-            List.of("detectionAllSeconds.max", "settledBytesPerNodeAndSecond", "liveMembersFailed");
+            List.of("detectionAllSeconds.max", "settledBytesPerNodePerSecond", "liveMembersFailed");
 
     private static final int SAMPLES = 50;
 

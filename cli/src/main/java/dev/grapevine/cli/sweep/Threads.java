@@ -1,6 +1,6 @@
 package dev.grapevine.cli.sweep;
 
-import dev.grapevine.sim.epidemic.Workers;
+import dev.grapevine.sim.epidemic.WorkerPool;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 public record Threads(int width) implements Engine {
     @Override
     public void run(List<Run> runs, BooleanSupplier stop, Taker taker) {
-        try (Workers workers = new Workers(width)) {
-            workers.share(runs.size(), (worker, index) -> {
+        try (WorkerPool workers = new WorkerPool(width)) {
+            workers.runAll(runs.size(), (worker, index) -> {
                 if (stop.getAsBoolean()) return;
                 Run.Result result = runs.get(index).call(stop);
                 if (result == null) return;

@@ -85,7 +85,7 @@ class ClusterReplayTest {
     void everyNodeIsReplayedWithoutDifferences() {
         assertThat(replay.nodes()).hasSize(NODES).allSatisfy(node -> {
             assertThat(node.state()).isEqualTo(Replay.State.SAME);
-            assertThat(node.endedInOrder()).isTrue();
+            assertThat(node.closedCleanly()).isTrue();
         });
         assertThat(replay.nodes())
                 .as("the nodes that ran to the end, whenever each had its last input")
@@ -124,17 +124,17 @@ class ClusterReplayTest {
             assertThat(node.uncertaintyNanos()).isLessThan(1_000_000_000L);
             assertThat(Math.abs(found - truth)).isLessThanOrEqualTo(node.uncertaintyNanos() + 1);
         }
-        assertThat(replay.leastLatencyNanos()).isGreaterThan(-1_000_000_000L);
+        assertThat(replay.minLatencyNanos()).isGreaterThan(-1_000_000_000L);
     }
 
     @Test
     void theRouteOfTheRumorMatchesTheNodesEvents() {
-        List<ClusterReplay.Route> routes = replay.routes();
+        List<ClusterReplay.RumorTrace> routes = replay.rumorTraces();
         assertThat(routes).hasSize(1);
-        ClusterReplay.Route route = routes.getFirst();
+        ClusterReplay.RumorTrace route = routes.getFirst();
         assertThat(route.origin()).isEqualTo("node-2");
-        assertThat(route.heard()).hasSize(NODES);
-        for (ClusterReplay.Heard each : route.heard()) {
+        assertThat(route.deliveries()).hasSize(NODES);
+        for (ClusterReplay.Delivery each : route.deliveries()) {
             Rumor delivered = received.get(replay.nodes().get(each.node()).name());
             assertThat(each.hops()).isEqualTo(delivered.hops());
             if (delivered.hops() > 0)

@@ -7,7 +7,7 @@ import dev.grapevine.cli.Main;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.sim.replay.Difference;
+import dev.grapevine.sim.replay.Divergence;
 import dev.grapevine.sim.replay.NodeReplay;
 import dev.grapevine.sim.replay.Recording;
 import dev.grapevine.sim.replay.Replay;
@@ -72,9 +72,9 @@ class RecordAndReplayTest {
             Recording recording = Recording.open(each, KEYS);
             Replay replay = new Replay(recording, NodeReplay.machine(recording.header(), KEYS));
             replay.runUntil(Long.MAX_VALUE - 1);
-            assertThat(replay.difference()).isNull();
+            assertThat(replay.divergence()).isNull();
             assertThat(replay.state()).isEqualTo(Replay.State.SAME);
-            assertThat(recording.ended()).isTrue();
+            assertThat(recording.closedCleanly()).isTrue();
             assertThat(replay.inputs()).isGreaterThanOrEqualTo(10); // joins take few packets
         }
     }
@@ -134,10 +134,10 @@ class RecordAndReplayTest {
         long number = Segments.spoilADatagramThatMattered(Segments.files(copy).getFirst(), 25);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
-        Difference difference = replay.difference();
+        Divergence difference = replay.divergence();
         assertThat(difference.input()).isEqualTo(number);
-        assertThat(difference.place()).contains("changed-datagram/000000.gvr, byte ");
-        assertThat(difference.given()).contains("bytes from 127.0.0.1:");
+        assertThat(difference.location()).contains("changed-datagram/000000.gvr, byte ");
+        assertThat(difference.inputDescription()).contains("bytes from 127.0.0.1:");
     }
 
     @Test
@@ -146,13 +146,13 @@ class RecordAndReplayTest {
         Segments.changeSeed(Segments.files(seed).getFirst());
         Replay other = replay(seed);
         assertThat(other.state()).isEqualTo(Replay.State.DIFFERENT);
-        assertThat(other.difference().input()).isLessThan(20);
+        assertThat(other.divergence().input()).isLessThan(20);
 
         Path setting = copyOfNode0("other-setting");
         Segments.changeName(Segments.files(setting).getFirst()); // "node-0" becomes "node-x" within the settings
         other = replay(setting);
         assertThat(other.state()).isEqualTo(Replay.State.DIFFERENT);
-        assertThat(other.difference().input()).isLessThan(20);
+        assertThat(other.divergence().input()).isLessThan(20);
     }
 
     @Test
@@ -194,7 +194,7 @@ class RecordAndReplayTest {
             assertThat(replay.state()).isEqualTo(Replay.State.SAME);
             assertThat(replay.inputs()).isEqualTo(length < end ? inputs - 1 : inputs);
             assertThat(recording.tornBytes()).isEqualTo(length < end ? length - last : length - end);
-            assertThat(recording.ended()).isFalse();
+            assertThat(recording.closedCleanly()).isFalse();
         }
     }
 
@@ -205,7 +205,7 @@ class RecordAndReplayTest {
         Segments.pretendFirstInput(file, 1_000);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
-        assertThat(replay.obstacle()).contains("the beginning was overwritten").contains("0 to 999");
+        assertThat(replay.incompleteReason()).contains("the beginning was overwritten").contains("0 to 999");
         assertItStillSaysWhyNode2WasFoundDead(copy);
     }
 

@@ -33,7 +33,7 @@ class StateReplayIT {
             Recording recording = Recording.open(path, KEYS);
             Replay replay = new Replay(recording, NodeReplay.machine(recording.header(), KEYS));
             replay.runUntil(Long.MAX_VALUE - 1);
-            assertThat(replay.difference()).isNull();
+            assertThat(replay.divergence()).isNull();
             assertThat(replay.state()).isEqualTo(Replay.State.SAME);
         }
     }

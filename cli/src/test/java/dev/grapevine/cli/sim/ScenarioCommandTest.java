@@ -81,14 +81,14 @@ class ScenarioCommandTest {
         String scenario = """
                 protocol = serf
                 nodes = 8
-                start-over = 1s
+                ramp-up = 1s
                 duration = 60s
                 faults = [
                   { kind = restart, at = 10s, hosts = 1, down = 500ms }
                   { kind = power-off, at = 25s, hosts = 1 }
                   { kind = leave, at = 50s, hosts = 1 }
                 ]
-                expect { joined-within = 5s, converged-within = 8s, false-in-all = 0 }
+                expect { joined-within = 5s, converged-within = 8s, false-positives = 0 }
                 """;
         assertThat(run("run", file(scenario), "--json")).as(out.toString()).isEqualTo(ExitCode.OK);
         JsonNode document = JsonMapper.builder().build().readTree(out.toString());
@@ -119,7 +119,7 @@ class ScenarioCommandTest {
             assertThat(document.get("detectionAllSeconds").get(quantile).asDouble())
                     .isPositive();
         for (String share : List.of("mean", "p99", "max"))
-            assertThat(document.get("bytesPerNodeAndSecond").get(share).asDouble())
+            assertThat(document.get("bytesPerNodePerSecond").get(share).asDouble())
                     .isPositive();
     }
 

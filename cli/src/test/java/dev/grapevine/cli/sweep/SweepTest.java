@@ -133,7 +133,7 @@ class SweepTest {
             assertThat(Seeds.firstBroken(
                             engine,
                             "plan",
-                            Map.of("nodes", "6", "duration", "9s", "expect.detect-most", "1s"),
+                            Map.of("nodes", "6", "duration", "9s", "expect.detect-p999", "1s"),
                             3,
                             2,
                             () -> false,

@@ -12,10 +12,10 @@ import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
-import dev.grapevine.sim.Cut;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Reply;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ class BitcoinMachineTest {
     }
 
     private <T> T execute(Host host, BitcoinCommand command, Class<T> type) {
-        Reply reply = sim.command(host, command);
+        CommandResult reply = sim.command(host, command);
         sim.runFor(Duration.ofMillis(1));
         return type.cast(reply.result());
     }
@@ -165,7 +165,7 @@ class BitcoinMachineTest {
         Transaction child = Fixtures.spend(parent, 1, 1, 1_000);
         assertThat(sim.command(all.get(3), new BitcoinCommand.Send(child))).satisfies(reply -> {
             run(1);
-            assertThat(reply.refusal()).contains("unknown");
+            assertThat(reply.rejectionReason()).contains("unknown");
         });
         sim.command(all.get(3), new BitcoinCommand.Send(parent));
         sim.command(all.get(3), new BitcoinCommand.Send(child));
@@ -189,8 +189,8 @@ class BitcoinMachineTest {
         mine(nodes.getFirst(), common);
         run(2);
         Header fork = common.getLast().header();
-        Cut cut = Cut.parts(4, 2);
-        sim.network().cut(cut);
+        Partition cut = Partition.split(4, 2);
+        sim.network().partition(cut);
         Transaction transaction =
                 Fixtures.spend(common.getFirst().transactions().getFirst(), 0, 1, 1_000);
         mine(nodes.get(0), List.of(Fixtures.block(fork, 102, 1, List.of(transaction))));

@@ -14,7 +14,6 @@ import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.broadcast.TopicSwarm;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,13 +23,14 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures the propagation of a block and a transaction among trusting nodes with eight outbound peers each, and of the
- * same bytes on a Grapevine topic. 200 nodes by default; set {@code -Dbitcoin.nodes=10000} for more.
+ * Measures the propagation of a block and a transaction among trusting nodes with eight outbound peers each. 200 nodes
+ * by default; set {@code -Dbitcoin.nodes=10000} for more.
  */
 class PropagationTest {
     private static final int NODES = Integer.getInteger("bitcoin.nodes", 200);
     private static final int OUTBOUND_PEERS = 8;
     private static final int TCP_BYTES = 40; // TCP/IP header overhead
+    private static final int INV_BYTES = 61; // an inv message with one entry
 
     private final Simulation sim = Simulation.of(1);
     private final List<Double> arrivals = new ArrayList<>();
@@ -122,20 +122,7 @@ class PropagationTest {
                 .isBetween(
                         2.0, 10.0); // published value: 8.6 s among 110,000 nodes, most of which accept no connections
         assertThat(percentile(1)).isLessThan(20.0);
-
-        TopicSwarm topics = new TopicSwarm(NODES, 1);
-        topics.run(5_000_000_000L);
-        topics.publish(0, Guarantee.RELIABLE, transaction.bytes());
-        topics.run(5_000_000_000L);
-        TopicSwarm.Measures measures = topics.measures();
-        double topicCost = measures.sentPerDelivery() * transaction.sizeBytes() + measures.controlBytesPerDelivery();
-        System.out.printf(
-                Locale.ROOT,
-                "The same bytes on a topic: half after %.4f s, all after %.4f s; %.0f bytes a node without headers%n",
-                measures.latencyMillis(0.5) / 1e3,
-                measures.latencyMillis(1) / 1e3,
-                topicCost);
-        assertThat(measures.deliveries()).isGreaterThanOrEqualTo(NODES - 1);
-        assertThat(topicCost).isLessThan(cost);
+        // Each link carries at least one inv. A Grapevine topic stays below this bound: see TopicClusterTest.
+        assertThat(cost).isGreaterThan(transaction.sizeBytes() + OUTBOUND_PEERS * INV_BYTES);
     }
 }

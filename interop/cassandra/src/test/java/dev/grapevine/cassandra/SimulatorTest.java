@@ -9,7 +9,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Reply;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Simulation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -59,7 +59,7 @@ class SimulatorTest {
     }
 
     private ClusterSnapshot snapshot(Host host) {
-        Reply reply = sim.command(host, new CassandraCommand.GetSnapshot());
+        CommandResult reply = sim.command(host, new CassandraCommand.GetSnapshot());
         sim.runFor(Duration.ofMillis(1));
         return (ClusterSnapshot) reply.result();
     }

@@ -6,13 +6,13 @@ import dev.grapevine.core.Event;
 import dev.grapevine.redis.RedisEvent.ClusterEvent;
 import dev.grapevine.redis.RedisEvent.Kind;
 import dev.grapevine.redis.bus.Flags;
-import dev.grapevine.sim.Cut;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Disk;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.MachineFactory;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.Start;
+import dev.grapevine.sim.BootContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -37,7 +37,7 @@ class SimulatedClusterTest {
     /** Starts a node from the nodes.conf on its simulated disk, and saves changes to it. */
     private record Node(boolean isObserver, List<ClusterEvent> events) implements MachineFactory {
         @Override
-        public RedisMachine start(Start start) {
+        public RedisMachine start(BootContext start) {
             String stored = start.disk().read("nodes.conf") instanceof String text ? text : "";
             String id = stored.isEmpty() ? RedisSettings.randomId(start.random()) : RedisSettings.idIn(stored);
             RedisSettings settings = new RedisSettings(
@@ -277,7 +277,7 @@ class SimulatedClusterTest {
                 case 2 -> {
                     int[] groups = new int[MEMBERS + 1];
                     for (int i = 0; i < MEMBERS; i++) groups[i] = random.nextInt(2);
-                    testCluster.sim.network().heal().cut(new Cut.Groups(groups));
+                    testCluster.sim.network().heal().partition(new Partition.Groups(groups));
                 }
                 case 3 -> testCluster.sim.network().heal();
                 default -> testCluster.sim.command(host, new RedisCommand.Failover());

@@ -7,12 +7,12 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.sim.Cut;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Reply;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ class LargeClusterTest {
 
     /** Returns the sorted names of the members that {@code host} sees in this status. */
     private Set<String> seen(Host host, MemberStatus status) {
-        Reply reply = sim.command(host, new SerfCommand.Members());
+        CommandResult reply = sim.command(host, new SerfCommand.Members());
         sim.runFor(Duration.ofNanos(1));
         Set<String> names = new TreeSet<>();
         for (Object element : (List<?>) reply.result())
@@ -179,10 +179,10 @@ class LargeClusterTest {
         rotate(all);
         partition(all);
 
-        Reply stats = sim.command(all.getFirst(), new SerfCommand.Stats());
+        CommandResult stats = sim.command(all.getFirst(), new SerfCommand.Stats());
         sim.runFor(Duration.ofSeconds(60));
         assertThat(((SerfStats) stats.result()).members()).isEqualTo(NODES);
-        Reply quiet = sim.command(all.getFirst(), new SerfCommand.Stats());
+        CommandResult quiet = sim.command(all.getFirst(), new SerfCommand.Stats());
         sim.runFor(Duration.ofMillis(1));
         SerfStats idleStats = (SerfStats) quiet.result();
         assertThat(idleStats.intentQueue() + idleStats.eventQueue() + idleStats.queryQueue())
@@ -229,7 +229,7 @@ class LargeClusterTest {
         List<SerfCommand> steps = List.of(
                 new SerfCommand.InstallKey(SECOND), new SerfCommand.UseKey(SECOND), new SerfCommand.RemoveKey(FIRST));
         for (int step = 0; step < steps.size(); step++) {
-            Reply reply = sim.command(operator, steps.get(step));
+            CommandResult reply = sim.command(operator, steps.get(step));
             for (int i = 0; i < 5; i++) {
                 sendEvent(all.get((step * 17 + i * 5) % NODES), "during-" + step + "-" + i);
                 sim.runFor(Duration.ofMillis(200));
@@ -246,9 +246,9 @@ class LargeClusterTest {
 
     /** Partitions the cluster in half for over a minute. Both sides keep running and must merge again on their own. */
     private void partition(List<Host> all) {
-        Cut halves = Cut.parts(NODES, 2);
+        Partition halves = Partition.split(NODES, 2);
         checker.mayFail.addAll(names(all));
-        sim.network().cut(halves);
+        sim.network().partition(halves);
         sendEvent(all.get(0), "from-one-side");
         sim.runFor(Duration.ofSeconds(60));
         sendEvent(all.get(NODES - 1), "from-another-side");

@@ -6,13 +6,13 @@ import dev.grapevine.core.Effect;
 import dev.grapevine.core.Event;
 import dev.grapevine.serf.memberlist.NodeAddress;
 import dev.grapevine.serf.msgpack.Bytes;
-import dev.grapevine.sim.Cut;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Loss;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Reply;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ class SimulatorTest {
     }
 
     private static long seenAlive(Simulation sim, Host host) {
-        Reply reply = sim.command(host, new SerfCommand.Members());
+        CommandResult reply = sim.command(host, new SerfCommand.Members());
         sim.runFor(Duration.ofMillis(1));
         return ((List<?>) reply.result())
                 .stream()
@@ -83,8 +83,8 @@ class SimulatorTest {
                         .duplicate(0.02)
                         .reorder(0.05, 20_000_000)
                         .corrupt(0.02));
-        Cut halves = Cut.parts(20, 2);
-        sim.after(Duration.ofSeconds(20), () -> sim.network().cut(halves));
+        Partition halves = Partition.split(20, 2);
+        sim.after(Duration.ofSeconds(20), () -> sim.network().partition(halves));
         sim.after(Duration.ofSeconds(80), () -> sim.network().heal(halves));
         List<Host> hosts = sim.hosts();
         sim.drift(hosts.get(3), 200_000);

@@ -26,7 +26,7 @@ final class BlockRounds {
     private final Epidemic epidemic;
     private final long seed;
     private final int run;
-    private final Workers workers;
+    private final WorkerPool workers;
     private final int blocks;
     private final int[] missing; // live uninformed nodes of each block at the start of the round
     private final int[] missingAfter;
@@ -43,7 +43,7 @@ final class BlockRounds {
     private long[] known;
     private long[] next;
 
-    private BlockRounds(Epidemic epidemic, long seed, int run, Workers workers, double sparseBelow) {
+    private BlockRounds(Epidemic epidemic, long seed, int run, WorkerPool workers, double sparseBelow) {
         this.epidemic = epidemic;
         this.seed = seed;
         this.run = run;
@@ -59,9 +59,9 @@ final class BlockRounds {
         this.lacking = new int[workers.threads()][BLOCK >>> 4];
         this.peers = new Peers[workers.threads()];
         for (int i = 0; i < peers.length; i++) peers[i] = new Peers(epidemic.nodes(), epidemic.fanout());
-        this.request = Draws.threshold(epidemic.link().request());
-        this.reply = Draws.threshold(epidemic.link().reply());
-        this.lossy = !epidemic.link().equals(Link.PERFECT);
+        this.request = RandomStream.threshold(epidemic.link().request());
+        this.reply = RandomStream.threshold(epidemic.link().reply());
+        this.lossy = !epidemic.link().equals(LinkReliability.PERFECT);
         this.known = new long[(epidemic.nodes() + 63) >>> 6];
         this.next = new long[known.length];
     }
@@ -70,21 +70,21 @@ final class BlockRounds {
         return epidemic.nodes() >= SMALLEST && (long) epidemic.fanout() * epidemic.fanout() <= epidemic.nodes() >>> 14;
     }
 
-    static Outcome run(Epidemic epidemic, long seed, int run, Workers workers, Experiment.Progress progress) {
+    static RunResult run(Epidemic epidemic, long seed, int run, WorkerPool workers, Experiment.Progress progress) {
         return run(epidemic, seed, run, workers, 1.0 / 8, progress);
     }
 
     /** {@code sparseBelow}: below this share of informed peers, successful pulls are drawn by number; 0 for never. */
-    static Outcome run(
-            Epidemic epidemic, long seed, int run, Workers workers, double sparseBelow, Experiment.Progress progress) {
+    static RunResult run(
+            Epidemic epidemic, long seed, int run, WorkerPool workers, double sparseBelow, Experiment.Progress progress) {
         return new BlockRounds(epidemic, seed, run, workers, sparseBelow).run(progress);
     }
 
-    private Outcome run(Experiment.Progress progress) {
+    private RunResult run(Experiment.Progress progress) {
         long live = epidemic.live();
         for (int b = 0; b < blocks; b++)
             missing[b] = (int) Math.max(0, Math.min(BLOCK, live - ((long) b << BLOCK_BITS)));
-        int source = Draws.of(seed, run, 0, 0, TOTALS).below(epidemic.live());
+        int source = RandomStream.of(seed, run, 0, 0, TOTALS).below(epidemic.live());
         known[source >>> 6] |= 1L << source;
         missing[source >>> BLOCK_BITS]--;
         long informed = 1;
@@ -96,7 +96,7 @@ final class BlockRounds {
         Tally tally = new Tally(informed);
         while (informed < live) {
             int round = tally.rounds() + 1;
-            Draws totals = Draws.of(seed, run, round, 0, TOTALS);
+            RandomStream totals = RandomStream.of(seed, run, round, 0, TOTALS);
             long lack = live - informed;
             long calls = informed * fanout; // by informed nodes
             long landed = totals.binomial(calls, lack / others);
@@ -106,7 +106,7 @@ final class BlockRounds {
             divide(totals, arrived, lack);
             boolean sparse = informed * fanout < sparseBelow * others;
             double[] hits = sparse ? hits(informed) : new double[0];
-            workers.share(blocks, (worker, block) -> block(worker, block, round, hits));
+            workers.runAll(blocks, (worker, block) -> block(worker, block, round, hits));
             contacts += epidemic.exchange().pulls() ? live * fanout : calls;
             if (epidemic.exchange().pushes()) {
                 payloads += calls;
@@ -133,7 +133,7 @@ final class BlockRounds {
     }
 
     /** Divides the pushes among the blocks: multinomial, by the number of uninformed nodes. */
-    private void divide(Draws totals, long arrived, long lack) {
+    private void divide(RandomStream totals, long arrived, long lack) {
         for (int b = 0; b < blocks; b++) {
             long here = missing[b] == lack ? arrived : totals.binomial(arrived, (double) missing[b] / lack);
             arrivals[b] = here;
@@ -165,7 +165,7 @@ final class BlockRounds {
         missingAfter[block] = 0;
         if (missing[block] == 0) return;
         int size = Math.min(BLOCK, epidemic.live() - (block << BLOCK_BITS));
-        Draws draws = Draws.of(seed, run, round, block, WITHIN);
+        RandomStream draws = RandomStream.of(seed, run, round, block, WITHIN);
         if (arrivals[block] > 0) pushes(draws, worker, block, from, to, size);
         if (epidemic.exchange().pulls()) {
             if (hits.length > 0) {
@@ -187,7 +187,7 @@ final class BlockRounds {
         return left >= 64 ? -1L : left <= 0 ? 0 : (1L << left) - 1;
     }
 
-    private long pullsOfOne(Draws draws, int block, int from, int to) {
+    private long pullsOfOne(RandomStream draws, int block, int from, int to) {
         int nodes = epidemic.nodes();
         long[] known = this.known;
         long[] next = this.next;
@@ -208,7 +208,7 @@ final class BlockRounds {
         return answered;
     }
 
-    private long pulls(Draws draws, Peers peers, int block, int from, int to) {
+    private long pulls(RandomStream draws, Peers peers, int block, int from, int to) {
         long answered = 0;
         for (int w = from; w < to; w++) {
             for (long lack = ~known[w] & liveMask(w); lack != 0; lack &= lack - 1) {
@@ -233,7 +233,7 @@ final class BlockRounds {
      * Draws the successful pulls when they are few: how many callers succeed k times, then which callers, each at most
      * once.
      */
-    private long pullsByNumber(Draws draws, double[] hits, long[] pulled, int block, int from, int size) {
+    private long pullsByNumber(RandomStream draws, double[] hits, long[] pulled, int block, int from, int size) {
         Arrays.fill(pulled, 0);
         long answered = 0;
         double rest = 1 - hits[0];
@@ -261,7 +261,7 @@ final class BlockRounds {
     }
 
     /** An uninformed node that was not drawn before in this round. */
-    private int caller(Draws draws, long[] pulled, int from, int size) {
+    private int caller(RandomStream draws, long[] pulled, int from, int size) {
         while (true) {
             int node = draws.below(size);
             int w = node >>> 6;
@@ -271,7 +271,7 @@ final class BlockRounds {
         }
     }
 
-    private void pushes(Draws draws, int worker, int block, int from, int to, int size) {
+    private void pushes(RandomStream draws, int worker, int block, int from, int to, int size) {
         long left = arrivals[block];
         if (missing[block] <= lacking[worker].length) {
             int[] list = lacking[worker];

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes of one run that know the update, and the calls by which others learn it. */
 final class Calls {
-    final Draws draws;
+    final RandomStream draws;
     final boolean pushes;
     final boolean pulls;
     final int live;
@@ -25,10 +25,10 @@ final class Calls {
     private final long push;
     private final long request;
     private final long reply;
-    private final @Nullable SpreadTree tree;
+    private final @Nullable PropagationTree tree;
 
     /** @param tree receives the path of each delivery; null if nobody wants it */
-    Calls(Epidemic epidemic, Draws draws, @Nullable SpreadTree tree) {
+    Calls(Epidemic epidemic, RandomStream draws, @Nullable PropagationTree tree) {
         this.draws = draws;
         this.tree = tree;
         live = epidemic.live();
@@ -36,10 +36,10 @@ final class Calls {
         pushes = epidemic.exchange().pushes();
         pulls = epidemic.exchange().pulls();
         peers = new Peers(epidemic.nodes(), fanout);
-        lossy = !epidemic.link().equals(Link.PERFECT);
-        push = Draws.threshold(epidemic.link().push());
-        request = Draws.threshold(epidemic.link().request());
-        reply = Draws.threshold(epidemic.link().reply());
+        lossy = !epidemic.link().equals(LinkReliability.PERFECT);
+        push = RandomStream.threshold(epidemic.link().push());
+        request = RandomStream.threshold(epidemic.link().request());
+        reply = RandomStream.threshold(epidemic.link().reply());
         next = new long[(epidemic.nodes() + 63) >>> 6];
         known = epidemic.clock() == Clock.SYNCHRONOUS ? new long[next.length] : next;
         inform(draws.below(live), -1, 1);
@@ -90,7 +90,7 @@ final class Calls {
         checked += answers & ~had; // with digests, a node requests the payload from one peer that has it
     }
 
-    Outcome outcome(Tally tally, double rounds) {
+    RunResult outcome(Tally tally, double rounds) {
         return tally.outcome(rounds, (long) payloads, checked, (long) contacts, live);
     }
 }

@@ -9,15 +9,15 @@ public enum Clock {
     /** Each node calls once a period, at its own random phase; contacts take no time. */
     PERIODIC("periodic");
 
-    private final String word;
+    private final String label;
 
     Clock(String word) {
-        this.word = word;
+        this.label = word;
     }
 
     /** The name on the command line and in reports. */
-    public String word() {
-        return word;
+    public String label() {
+        return label;
     }
 
     /**
@@ -27,7 +27,7 @@ public enum Clock {
      */
     public static Clock of(String word) {
         for (Clock clock : values()) {
-            if (clock.word.equals(word)) return clock;
+            if (clock.label.equals(word)) return clock;
         }
         throw new IllegalArgumentException("unknown clock '" + word + "': synchronous, poisson or periodic");
     }

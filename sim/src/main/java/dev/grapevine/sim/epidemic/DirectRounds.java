@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 final class DirectRounds {
     private DirectRounds() {}
 
-    static Outcome run(Epidemic epidemic, long seed, long run) {
+    static RunResult run(Epidemic epidemic, long seed, long run) {
         return run(epidemic, seed, run, null);
     }
 
-    static Outcome run(Epidemic epidemic, long seed, long run, @Nullable SpreadTree tree) {
-        Calls calls = new Calls(epidemic, Draws.of(seed, run, 0, 0, 0), tree);
+    static RunResult run(Epidemic epidemic, long seed, long run, @Nullable PropagationTree tree) {
+        Calls calls = new Calls(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree);
         Tally tally = new Tally(1);
         while (calls.informed < calls.live) {
             System.arraycopy(calls.next, 0, calls.known, 0, calls.known.length);

@@ -10,7 +10,7 @@ package dev.grapevine.sim.epidemic;
  * @param clock    when nodes call
  * @param link     the probabilities that messages arrive
  */
-public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock clock, Link link) {
+public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock clock, LinkReliability link) {
     /** The largest number of nodes. */
     public static final int MAX_NODES = 1_000_000_000;
 
@@ -27,7 +27,7 @@ public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock
 
     /** All nodes live, synchronous rounds, nothing lost. */
     public static Epidemic of(int nodes, Exchange exchange, int fanout) {
-        return new Epidemic(nodes, nodes, exchange, fanout, Clock.SYNCHRONOUS, Link.PERFECT);
+        return new Epidemic(nodes, nodes, exchange, fanout, Clock.SYNCHRONOUS, LinkReliability.PERFECT);
     }
 
     /** The same with another clock. */
@@ -36,7 +36,7 @@ public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock
     }
 
     /** The same with other links. */
-    public Epidemic with(Link other) {
+    public Epidemic with(LinkReliability other) {
         return new Epidemic(nodes, live, exchange, fanout, clock, other);
     }
 

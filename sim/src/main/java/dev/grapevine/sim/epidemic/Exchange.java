@@ -9,10 +9,10 @@ public enum Exchange {
     /** Both. */
     PUSH_PULL("push-pull");
 
-    private final String word;
+    private final String label;
 
     Exchange(String word) {
-        this.word = word;
+        this.label = word;
     }
 
     boolean pushes() {
@@ -24,8 +24,8 @@ public enum Exchange {
     }
 
     /** The name on the command line and in reports. */
-    public String word() {
-        return word;
+    public String label() {
+        return label;
     }
 
     /**
@@ -35,7 +35,7 @@ public enum Exchange {
      */
     public static Exchange of(String word) {
         for (Exchange exchange : values()) {
-            if (exchange.word.equals(word)) return exchange;
+            if (exchange.label.equals(word)) return exchange;
         }
         throw new IllegalArgumentException("unknown exchange '" + word + "': push, pull or push-pull");
     }

@@ -30,10 +30,10 @@ public final class Experiment {
     }
 
     private final Epidemic epidemic;
-    private final Spread spread;
+    private final Dissemination spread;
     private final long seed;
     private final int threads;
-    private final AtomicReferenceArray<@Nullable Outcome> outcomes;
+    private final AtomicReferenceArray<@Nullable RunResult> outcomes;
     private volatile long startedNanos = System.nanoTime();
 
     /**
@@ -44,7 +44,7 @@ public final class Experiment {
      * @param threads 1 to 1024; never changes a result
      * @throws IllegalArgumentException if a number is out of range or the parts do not fit together
      */
-    public Experiment(Epidemic epidemic, Spread spread, int runs, long seed, int threads) {
+    public Experiment(Epidemic epidemic, Dissemination spread, int runs, long seed, int threads) {
         if (runs < 1 || runs > MAX_RUNS)
             throw new IllegalArgumentException("runs must be within 1 to 1e7, not " + runs);
         if (threads < 1 || threads > 1024)
@@ -57,18 +57,18 @@ public final class Experiment {
         this.outcomes = new AtomicReferenceArray<>(runs);
     }
 
-    private static void check(Epidemic epidemic, Spread spread) {
-        if (spread instanceof Spread.AntiEntropy) return;
+    private static void check(Epidemic epidemic, Dissemination spread) {
+        if (spread instanceof Dissemination.AntiEntropy) return;
         if (epidemic.clock() != Clock.SYNCHRONOUS)
             throw new IllegalArgumentException(
-                    "only plain epidemics run on a " + epidemic.clock().word() + " clock");
+                    "only plain epidemics run on a " + epidemic.clock().label() + " clock");
         if (epidemic.nodes() > 100_000_000)
             throw new IllegalArgumentException("only plain epidemics go beyond 1e8 nodes, not " + epidemic.nodes());
-        boolean pushOnly = !(spread instanceof Spread.Mongering);
+        boolean pushOnly = !(spread instanceof Dissemination.RumorMongering);
         if (pushOnly && epidemic.exchange() != Exchange.PUSH)
             throw new IllegalArgumentException("bounded forwarding and flooding push, they do not "
-                    + epidemic.exchange().word());
-        if (spread instanceof Spread.Flooding(int degree)) {
+                    + epidemic.exchange().label());
+        if (spread instanceof Dissemination.Flooding(int degree)) {
             if (degree >= epidemic.nodes() || ((long) degree * epidemic.nodes() & 1) != 0)
                 throw new IllegalArgumentException("no graph has " + epidemic.nodes() + " nodes of degree " + degree);
             if (degree > 3 * (epidemic.nodes() - 1) / 4)
@@ -76,7 +76,7 @@ public final class Experiment {
                         "a degree of " + degree + " is too near to a full mesh of " + epidemic.nodes() + " nodes");
             if ((long) degree * epidemic.nodes() > 1_000_000_000)
                 throw new IllegalArgumentException("nodes times degree must be at most 1e9");
-            if (!epidemic.link().equals(Link.PERFECT))
+            if (!epidemic.link().equals(LinkReliability.PERFECT))
                 throw new IllegalArgumentException("flooding over an overlay is without loss");
         }
     }
@@ -92,7 +92,7 @@ public final class Experiment {
     }
 
     /** The rule by which the update spreads. */
-    public Spread spread() {
+    public Dissemination spread() {
         return spread;
     }
 
@@ -103,50 +103,50 @@ public final class Experiment {
      */
     public Summary run(Progress progress) {
         startedNanos = System.nanoTime();
-        boolean blocks = spread instanceof Spread.AntiEntropy
+        boolean blocks = spread instanceof Dissemination.AntiEntropy
                 && epidemic.clock() == Clock.SYNCHRONOUS
                 && BlockRounds.suits(epidemic);
-        try (Workers workers = new Workers(threads)) {
+        try (WorkerPool workers = new WorkerPool(threads)) {
             if (blocks) {
                 for (int run = 0; run < outcomes.length(); run++) {
                     done(run, BlockRounds.run(epidemic, seed, run, workers, progress), progress);
                 }
             } else {
-                workers.share(outcomes.length(), (worker, run) -> done(run, one(run), progress));
+                workers.runAll(outcomes.length(), (worker, run) -> done(run, one(run), progress));
             }
         }
         return summary();
     }
 
-    private void done(int run, Outcome outcome, Progress progress) {
+    private void done(int run, RunResult outcome, Progress progress) {
         outcomes.set(run, outcome);
         progress.at(run, -1, outcome.informed()[outcome.informed().length - 1]);
     }
 
-    private Outcome one(long run) {
+    private RunResult one(long run) {
         return switch (spread) {
-            case Spread.AntiEntropy() ->
+            case Dissemination.AntiEntropy() ->
                 switch (epidemic.clock()) {
                     case SYNCHRONOUS -> DirectRounds.run(epidemic, seed, run);
                     case POISSON -> PoissonRun.run(epidemic, seed, run, null);
-                    case PERIODIC -> PeriodicRun.run(epidemic, Contacts.ONE_BY_ONE, seed, run, null);
+                    case PERIODIC -> PeriodicRun.run(epidemic, ContactOrder.SEQUENTIAL, seed, run, null);
                 };
-            case Spread.Mongering(Rumor rumor) -> RumorRun.run(epidemic, rumor, seed, run);
-            case Spread.InfectAndDie() -> ForwardRun.run(epidemic, epidemic.fanout(), seed, run);
-            case Spread.Retransmit rule -> ForwardRun.run(epidemic, rule.sends(epidemic.nodes()), seed, run);
-            case Spread.Flooding(int degree) -> FloodRun.run(epidemic, degree, seed, run);
+            case Dissemination.RumorMongering(StopRule rumor) -> RumorRun.run(epidemic, rumor, seed, run);
+            case Dissemination.InfectAndDie() -> ForwardRun.run(epidemic, epidemic.fanout(), seed, run);
+            case Dissemination.Retransmit rule -> ForwardRun.run(epidemic, rule.sends(epidemic.nodes()), seed, run);
+            case Dissemination.Flooding(int degree) -> FloodRun.run(epidemic, degree, seed, run);
         };
     }
 
     /** The figures of the runs done so far. Other threads may call this during {@link #run}. */
     public Summary summary() {
-        Outcome[] done = new Outcome[outcomes.length()];
+        RunResult[] done = new RunResult[outcomes.length()];
         int count = 0;
         for (int run = 0; run < done.length; run++) {
-            Outcome outcome = outcomes.get(run);
+            RunResult outcome = outcomes.get(run);
             if (outcome != null) done[count++] = outcome;
         }
-        List<Outcome> finished = List.of(Objects.requireNonNull(Arrays.copyOf(done, count)));
+        List<RunResult> finished = List.of(Objects.requireNonNull(Arrays.copyOf(done, count)));
         return Summary.of(finished, epidemic.live(), (System.nanoTime() - startedNanos) / 1e9);
     }
 }

@@ -12,18 +12,18 @@ final class FloodRun {
     private final int[] neighbours;
     private final int[] queue;
     private final int[] component; // 0 not visited yet
-    private final Draws draws;
+    private final RandomStream draws;
 
     private FloodRun(Epidemic epidemic, int degree, long seed, long run) {
         this.live = epidemic.live();
         this.degree = degree;
-        this.draws = Draws.of(seed, run, 0, 0, 0);
+        this.draws = RandomStream.of(seed, run, 0, 0, 0);
         this.neighbours = graph(epidemic.nodes());
         this.queue = new int[live];
         this.component = new int[live];
     }
 
-    static Outcome run(Epidemic epidemic, int degree, long seed, long run) {
+    static RunResult run(Epidemic epidemic, int degree, long seed, long run) {
         return new FloodRun(epidemic, degree, seed, run).run();
     }
 
@@ -72,7 +72,7 @@ final class FloodRun {
         return count;
     }
 
-    private Outcome run() {
+    private RunResult run() {
         int largest = 0;
         int size = 0;
         int components = 0;

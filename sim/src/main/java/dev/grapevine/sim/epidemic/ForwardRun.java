@@ -10,11 +10,11 @@ final class ForwardRun {
      * Each informed node sends {@code sends} times, at most {@code fanout} times a round, to distinct peers within the
      * round.
      */
-    static Outcome run(Epidemic epidemic, int sends, long seed, long run) {
+    static RunResult run(Epidemic epidemic, int sends, long seed, long run) {
         int live = epidemic.live();
-        Draws draws = Draws.of(seed, run, 0, 0, 0);
+        RandomStream draws = RandomStream.of(seed, run, 0, 0, 0);
         Peers peers = new Peers(epidemic.nodes(), epidemic.fanout());
-        long push = Draws.threshold(epidemic.link().push());
+        long push = RandomStream.threshold(epidemic.link().push());
         long[] known = new long[(epidemic.nodes() + 63) >>> 6];
         int[] reached = new int[live]; // in the order of delivery; those before `quiet` have used up their sends
         reached[0] = draws.below(live);

@@ -13,7 +13,7 @@ final class Peers {
     }
 
     /** The picks of one call, valid until the next. */
-    int[] pick(int self, Draws draws) {
+    int[] pick(int self, RandomStream draws) {
         if (picked.length == 1) {
             picked[0] = draws.peerOf(self, nodes);
         } else if (taken.length == 0) {
@@ -24,7 +24,7 @@ final class Peers {
         return picked;
     }
 
-    private void pickFew(int self, Draws draws) {
+    private void pickFew(int self, RandomStream draws) {
         for (int i = 0; i < picked.length; ) {
             int peer = draws.peerOf(self, nodes);
             boolean fresh = true;
@@ -34,7 +34,7 @@ final class Peers {
     }
 
     /** Floyd's sampling: one draw per pick, even if the fanout is close to the number of nodes. */
-    private void pickMany(int self, Draws draws) {
+    private void pickMany(int self, RandomStream draws) {
         int others = nodes - 1;
         for (int i = 0, last = others - picked.length; last < others; i++, last++) {
             int peer = draws.below(last + 1);

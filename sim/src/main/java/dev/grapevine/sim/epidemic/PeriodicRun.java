@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
 final class PeriodicRun {
     private PeriodicRun() {}
 
-    static Outcome run(Epidemic epidemic, Contacts order, long seed, long run, @Nullable SpreadTree tree) {
-        Calls calls = new Calls(epidemic, Draws.of(seed, run, 0, 0, 0), tree);
+    static RunResult run(Epidemic epidemic, ContactOrder order, long seed, long run, @Nullable PropagationTree tree) {
+        Calls calls = new Calls(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree);
         Tally tally = new Tally(1);
         double rounds = 0;
         for (int period = 0; calls.informed < calls.live; period++) {
             for (int node = 0; node < calls.live; node++) {
                 if (!calls.pulls && !calls.knew(node)) continue; // has nothing to push
                 calls.now = period + (node + 0.5) / calls.live;
-                calls.call(node, order == Contacts.AT_ONCE);
+                calls.call(node, order == ContactOrder.CONCURRENT);
                 if (calls.informed < calls.live) continue;
                 rounds = period + calls.draws.orderStatistic(node + 1L, calls.live);
                 break;

@@ -20,11 +20,11 @@ final class PoissonRun {
         live = calls.live;
     }
 
-    static Outcome run(Epidemic epidemic, long seed, long run, @Nullable SpreadTree tree) {
-        return new PoissonRun(epidemic, new Calls(epidemic, Draws.of(seed, run, 0, 0, 0), tree)).run();
+    static RunResult run(Epidemic epidemic, long seed, long run, @Nullable PropagationTree tree) {
+        return new PoissonRun(epidemic, new Calls(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree)).run();
     }
 
-    private Outcome run() {
+    private RunResult run() {
         Tally tally = new Tally(1);
         double rounds = 0;
         for (int period = 0; calls.informed < live; period++) {

@@ -22,8 +22,8 @@ final class RumorRun {
     private static final byte NEEDED = 8;
 
     private final Epidemic epidemic;
-    private final Rumor rumor;
-    private final Draws draws;
+    private final StopRule rumor;
+    private final RandomStream draws;
     private final Peers peers;
     private final int live;
     private final long push;
@@ -37,25 +37,25 @@ final class RumorRun {
     private long useful;
     private long contacts;
 
-    private RumorRun(Epidemic epidemic, Rumor rumor, long seed, long run) {
+    private RumorRun(Epidemic epidemic, StopRule rumor, long seed, long run) {
         this.epidemic = epidemic;
         this.rumor = rumor;
         this.live = epidemic.live();
-        this.draws = Draws.of(seed, run, 0, 0, 0);
+        this.draws = RandomStream.of(seed, run, 0, 0, 0);
         this.peers = new Peers(epidemic.nodes(), epidemic.fanout());
-        this.push = Draws.threshold(epidemic.link().push());
-        this.request = Draws.threshold(epidemic.link().request());
-        this.reply = Draws.threshold(epidemic.link().reply());
+        this.push = RandomStream.threshold(epidemic.link().push());
+        this.request = RandomStream.threshold(epidemic.link().request());
+        this.reply = RandomStream.threshold(epidemic.link().reply());
         this.known = new long[(epidemic.nodes() + 63) >>> 6];
         this.state = new byte[live];
         this.wasted = new short[live];
     }
 
-    static Outcome run(Epidemic epidemic, Rumor rumor, long seed, long run) {
+    static RunResult run(Epidemic epidemic, StopRule rumor, long seed, long run) {
         return new RumorRun(epidemic, rumor, seed, run).run();
     }
 
-    private Outcome run() {
+    private RunResult run() {
         int source = draws.below(live);
         known[source >>> 6] |= 1L << source;
         state[source] = HOT;

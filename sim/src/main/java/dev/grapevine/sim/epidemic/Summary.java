@@ -15,93 +15,93 @@ import java.util.List;
  * @param residue            share of live nodes never reached
  * @param complete           share of the runs that reached every live node
  * @param curve              mean share of informed live nodes, first at the start, then after each round or period
- * @param least              the smallest such share among the runs, likewise at the start and after each round
- * @param most               the largest
- * @param roundsOfRuns       of each run, ascending
+ * @param minCurve              the smallest such share among the runs, likewise at the start and after each round
+ * @param maxCurve               the largest
+ * @param roundsPerRun       of each run, ascending
  * @param contacts           calls made, in all runs
  * @param wallSeconds        time taken
  * @param hash               of every run's figures; equal for equal settings and seed
  */
 public record Summary(
         int runs,
-        Figure rounds,
-        Figure meanReception,
-        Figure payloadsPerNode,
-        Figure payloadsPerDelivery,
-        Figure residue,
-        Figure complete,
+        Statistic rounds,
+        Statistic meanReception,
+        Statistic payloadsPerNode,
+        Statistic payloadsPerDelivery,
+        Statistic residue,
+        Statistic complete,
         double[] curve,
-        double[] least,
-        double[] most,
-        double[] roundsOfRuns,
+        double[] minCurve,
+        double[] maxCurve,
+        double[] roundsPerRun,
         double contacts,
         double wallSeconds,
         long hash) {
     /** Mean and spread of one figure over the runs. */
-    public record Figure(double mean, double sd) {}
+    public record Statistic(double mean, double sd) {}
 
     /** Value that a share {@code q} of the runs does not exceed, {@code 0 < q <= 1}. */
     public double quantile(double q) {
         if (runs == 0) return Double.NaN;
-        return roundsOfRuns[Quantile.index(runs, q)];
+        return roundsPerRun[Quantile.index(runs, q)];
     }
 
-    static Summary of(List<Outcome> outcomes, int live, double wallSeconds) {
+    static Summary of(List<RunResult> outcomes, int live, double wallSeconds) {
         int length = 1;
         double contacts = 0;
         long hash = 0;
-        for (Outcome outcome : outcomes) {
+        for (RunResult outcome : outcomes) {
             length = Math.max(length, outcome.informed().length);
             contacts += outcome.contacts();
-            hash = Draws.mix(hash + 0x9e3779b97f4a7c15L) ^ outcome.hash();
+            hash = RandomStream.mix(hash + 0x9e3779b97f4a7c15L) ^ outcome.hash();
         }
         double[] curve = new double[length];
-        double[] least = new double[length];
-        double[] most = new double[length];
+        double[] minCurve = new double[length];
+        double[] maxCurve = new double[length];
         for (int i = 0; i < length; i++) {
             double sum = 0; // of whole numbers, so that a full share is exactly 1
             double fewest = live;
-            for (Outcome outcome : outcomes) {
+            for (RunResult outcome : outcomes) {
                 long[] informed = outcome.informed();
                 double now = informed[Math.min(i, informed.length - 1)];
                 sum += now;
                 fewest = Math.min(fewest, now);
-                most[i] = Math.max(most[i], now / live);
+                maxCurve[i] = Math.max(maxCurve[i], now / live);
             }
             curve[i] = sum / ((double) live * outcomes.size());
-            least[i] = fewest / live;
+            minCurve[i] = fewest / live;
         }
         return new Summary(
                 outcomes.size(),
-                figure(outcomes.stream().mapToDouble(Outcome::rounds).toArray()),
-                figure(outcomes.stream().mapToDouble(Outcome::meanReception).toArray()),
-                figure(outcomes.stream()
+                statistic(outcomes.stream().mapToDouble(RunResult::rounds).toArray()),
+                statistic(outcomes.stream().mapToDouble(RunResult::meanReception).toArray()),
+                statistic(outcomes.stream()
                         .mapToDouble(o -> o.payloads() / (double) live)
                         .toArray()),
-                figure(outcomes.stream()
+                statistic(outcomes.stream()
                         .mapToDouble(o -> o.checkedPayloads() / Math.max(1.0, (double) live - o.residue() - 1))
                         .toArray()),
-                figure(outcomes.stream()
+                statistic(outcomes.stream()
                         .mapToDouble(o -> o.residue() / (double) live)
                         .toArray()),
-                figure(outcomes.stream()
+                statistic(outcomes.stream()
                         .mapToDouble(o -> o.residue() == 0 ? 1 : 0)
                         .toArray()),
                 curve,
-                least,
-                most,
-                outcomes.stream().mapToDouble(Outcome::rounds).sorted().toArray(),
+                minCurve,
+                maxCurve,
+                outcomes.stream().mapToDouble(RunResult::rounds).sorted().toArray(),
                 contacts,
                 wallSeconds,
                 hash);
     }
 
-    private static Figure figure(double[] values) {
+    private static Statistic statistic(double[] values) {
         double sum = 0;
         for (double value : values) sum += value;
         double mean = sum / values.length;
         double squares = 0;
         for (double value : values) squares += (value - mean) * (value - mean);
-        return new Figure(mean, values.length < 2 ? 0 : Math.sqrt(squares / (values.length - 1)));
+        return new Statistic(mean, values.length < 2 ? 0 : Math.sqrt(squares / (values.length - 1)));
     }
 }

@@ -31,8 +31,8 @@ final class Tally {
         return waiting / last();
     }
 
-    Outcome outcome(double rounds, long payloads, long checkedPayloads, long contacts, long live) {
-        return new Outcome(
+    RunResult outcome(double rounds, long payloads, long checkedPayloads, long contacts, long live) {
+        return new RunResult(
                 rounds,
                 Arrays.copyOf(informed, size),
                 payloads,

@@ -16,7 +16,7 @@ import java.util.Objects;
  */
 public final class Theory {
     /** The figure of a {@link Summary} that a reference is about. */
-    public enum Measure {
+    public enum Metric {
         /** Rounds, periods or hops until the last delivery. */
         ROUNDS("rounds"),
         /** Rounds until no node forwards any more: the last nodes reached still forward, in vain. */
@@ -34,38 +34,38 @@ public final class Theory {
         /** Share of the runs that reached everyone. */
         COMPLETE("complete");
 
-        private final String word;
+        private final String label;
 
-        Measure(String word) {
-            this.word = word;
+        Metric(String word) {
+            this.label = word;
         }
 
         /** The name in tables. */
-        public String word() {
-            return word;
+        public String label() {
+            return label;
         }
 
         /** Our value of this figure. */
-        public Summary.Figure of(Summary summary) {
+        public Summary.Statistic of(Summary summary) {
             return switch (this) {
                 case ROUNDS -> summary.rounds();
                 case ROUNDS_TO_QUIET ->
-                    new Summary.Figure(
+                    new Summary.Statistic(
                             summary.rounds().mean() + 1, summary.rounds().sd());
                 case T_AVE -> summary.meanReception();
                 case PAYLOADS_PER_NODE -> summary.payloadsPerNode();
                 case PAYLOADS_PER_DELIVERY -> summary.payloadsPerDelivery();
                 case RESIDUE -> summary.residue();
                 case REACHED ->
-                    new Summary.Figure(
+                    new Summary.Statistic(
                             1 - summary.residue().mean(), summary.residue().sd());
                 case COMPLETE -> summary.complete();
             };
         }
 
-        static Measure of(String word) {
-            for (Measure measure : values()) {
-                if (measure.word.equals(word)) return measure;
+        static Metric of(String word) {
+            for (Metric measure : values()) {
+                if (measure.label.equals(word)) return measure;
             }
             throw new IllegalStateException("unknown measure " + word);
         }
@@ -82,28 +82,28 @@ public final class Theory {
      * @param sd       standard deviation of one run, or NaN if not given
      * @param runs     how many runs it comes from, 0 if exact
      * @param rounding half a unit of its last printed digit
-     * @param instead  the value that its own rule gives for this experiment, if the figure cannot be compared directly;
+     * @param adjusted  the value that its own rule gives for this experiment, if the figure cannot be compared directly;
      *     else NaN
      * @param note     why it cannot, else empty
      */
     public record Reference(
             String section,
             Epidemic epidemic,
-            Spread spread,
-            Measure measure,
+            Dissemination spread,
+            Metric measure,
             double value,
             double sd,
             int runs,
             double rounding,
-            double instead,
+            double adjusted,
             String note) {
         /** The value that ours must match. */
         public double expected() {
-            return Double.isNaN(instead) ? value : instead;
+            return Double.isNaN(adjusted) ? value : adjusted;
         }
 
         /** Whether the figure cannot be compared directly; {@link #note} says why. */
-        public boolean labelled() {
+        public boolean isAdjusted() {
             return !note.isEmpty();
         }
     }
@@ -118,7 +118,7 @@ public final class Theory {
     }
 
     /** The figures about exactly this experiment. */
-    public static List<Reference> about(Epidemic epidemic, Spread spread) {
+    public static List<Reference> referencesFor(Epidemic epidemic, Dissemination spread) {
         return REFERENCES.stream()
                 .filter(r -> r.epidemic.equals(epidemic) && r.spread.equals(spread))
                 .toList();
@@ -131,8 +131,8 @@ public final class Theory {
      * @param points how many, the first being the start
      * @return empty where there is no such curve
      */
-    public static double[] curve(Epidemic epidemic, Spread spread, int points) {
-        if (!(spread instanceof Spread.AntiEntropy) || epidemic.clock() == Clock.PERIODIC || epidemic.nodes() < 2)
+    public static double[] curve(Epidemic epidemic, Dissemination spread, int points) {
+        if (!(spread instanceof Dissemination.AntiEntropy) || epidemic.clock() == Clock.PERIODIC || epidemic.nodes() < 2)
             return new double[0];
         double push = epidemic.exchange().pushes() ? epidemic.link().push() : 0;
         double pull = epidemic.exchange().pulls() ? epidemic.link().pull() : 0;
@@ -160,12 +160,12 @@ public final class Theory {
      *
      * @throws IllegalArgumentException if there is none
      */
-    static Spread spread(String name) {
-        if (name.equals("anti-entropy")) return new Spread.AntiEntropy();
-        if (name.equals("infect-and-die")) return new Spread.InfectAndDie();
-        if (name.startsWith("memberlist:")) return new Spread.Retransmit(Integer.parseInt(name.substring(11)));
-        if (name.startsWith("regular:")) return new Spread.Flooding(Integer.parseInt(name.substring(8)));
-        return new Spread.Mongering(Rumor.of(name));
+    static Dissemination spread(String name) {
+        if (name.equals("anti-entropy")) return new Dissemination.AntiEntropy();
+        if (name.equals("infect-and-die")) return new Dissemination.InfectAndDie();
+        if (name.startsWith("memberlist:")) return new Dissemination.Retransmit(Integer.parseInt(name.substring(11)));
+        if (name.startsWith("regular:")) return new Dissemination.Flooding(Integer.parseInt(name.substring(8)));
+        return new Dissemination.RumorMongering(StopRule.of(name));
     }
 
     private static List<Reference> read() {
@@ -190,12 +190,12 @@ public final class Theory {
                 Exchange.of(cells[2]),
                 Integer.parseInt(cells[3]),
                 Clock.of(cells[4]),
-                Link.losing(Double.parseDouble(cells[5])));
+                LinkReliability.withLoss(Double.parseDouble(cells[5])));
         return new Reference(
                 cells[0],
                 epidemic,
                 spread(cells[1]),
-                Measure.of(cells[8]),
+                Metric.of(cells[8]),
                 Double.parseDouble(cells[9]),
                 cells[10].isEmpty() ? Double.NaN : Double.parseDouble(cells[10]),
                 Integer.parseInt(cells[11]),

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays all recordings of one cluster, and puts them on one time line: see {@link Alignment}. The cluster's time
+ * Replays all recordings of one cluster, and puts them on one time line: see {@link ClockAlignment}. The cluster's time
  * starts with its first node.
  */
 public final class ClusterReplay {
@@ -42,7 +42,7 @@ public final class ClusterReplay {
             String problem,
             long startNanos,
             long endNanos,
-            boolean endedInOrder,
+            boolean closedCleanly,
             long uncertaintyNanos) {}
 
     /**
@@ -52,29 +52,29 @@ public final class ClusterReplay {
      * @param status null once it has forgotten the member
      */
     public record Change(
-            int observer, String member, @Nullable Status status, long atNanos, String note) {}
+            int observer, String member, @Nullable Status status, long atNanos, String reason) {}
 
     /**
      * The delivery of a rumor to a node.
      *
      * @param from the node that sent it; null where it began, or if the sender was not recorded
      */
-    public record Heard(int node, @Nullable Integer from, long atNanos, int hops) {}
+    public record Delivery(int node, @Nullable Integer from, long atNanos, int hops) {}
 
     /** A rumor with all its deliveries. */
-    public record Route(String key, String origin, int payloadBytes, List<Heard> heard) {}
+    public record RumorTrace(String key, String origin, int payloadBytes, List<Delivery> deliveries) {}
 
     /** The nodes of one program are closed one after another, and each may have had no input for a while. */
     private static final long CLOSING_NANOS = 250_000_000;
 
     private final List<NodeLog> logs;
     private final long endNanos;
-    private final Alignment alignment;
+    private final ClockAlignment alignment;
     private final List<Node> nodes = new ArrayList<>();
 
     private ClusterReplay(List<NodeLog> logs) {
         this.logs = logs;
-        this.alignment = new Alignment(logs);
+        this.alignment = new ClockAlignment(logs);
         endNanos = IntStream.range(0, logs.size())
                 .mapToLong(this::lastInputNanos)
                 .max()
@@ -179,16 +179,16 @@ public final class ClusterReplay {
      * The shortest travel time of a matched datagram by the common time, nanoseconds. It is below zero by more than the
      * uncertainty only if clocks ran at different speeds.
      */
-    public long leastLatencyNanos() {
+    public long minLatencyNanos() {
         long least = Long.MAX_VALUE;
-        for (Alignment.Match match : alignment.matches)
+        for (ClockAlignment.Match match : alignment.matches)
             least = Math.min(least, at(match.to(), match.receivedNanos()) - at(match.from(), match.sentNanos()));
         return alignment.matches.isEmpty() ? 0 : least;
     }
 
     /** The day of this cluster, for the simulator. */
-    public RecordedDay day() {
-        return new RecordedDay(this, logs.getFirst().settings);
+    public RecordedScenario recordedScenario() {
+        return new RecordedScenario(this, logs.getFirst().settings);
     }
 
     /** The travel times of datagrams that waited for no paused node, by the common time, nanoseconds, ascending. */
@@ -262,10 +262,10 @@ public final class ClusterReplay {
     }
 
     /** The rumors, in the order of their first delivery, each with its path. */
-    public List<Route> routes() {
+    public List<RumorTrace> rumorTraces() {
         Map<Address, Integer> byAddress = new HashMap<>();
         for (int i = 0; i < nodes.size(); i++) byAddress.put(nodes.get(i).address(), i);
-        Map<List<Object>, Route> routes = new LinkedHashMap<>();
+        Map<List<Object>, RumorTrace> routes = new LinkedHashMap<>();
         for (int i = 0; i < logs.size(); i++)
             for (NodeLog.Published published : logs.get(i).published)
                 if (published.event() instanceof Rumor rumor) {
@@ -273,15 +273,15 @@ public final class ClusterReplay {
                     Integer from = rumor.hops() == 0 ? null : byAddress.get(rumor.from());
                     routes.computeIfAbsent(
                                     value,
-                                    none -> new Route(
+                                    none -> new RumorTrace(
                                             rumor.id(), rumor.origin(), rumor.payload().length, new ArrayList<>()))
-                            .heard()
-                            .add(new Heard(i, from, at(i, published.atNanos()), rumor.hops()));
+                            .deliveries()
+                            .add(new Delivery(i, from, at(i, published.atNanos()), rumor.hops()));
                 }
-        List<Route> ordered = new ArrayList<>(routes.values());
-        for (Route route : ordered)
-            route.heard().sort(Comparator.comparingLong(Heard::atNanos).thenComparingInt(Heard::hops));
-        ordered.sort(Comparator.comparingLong(route -> route.heard().getFirst().atNanos()));
+        List<RumorTrace> ordered = new ArrayList<>(routes.values());
+        for (RumorTrace route : ordered)
+            route.deliveries().sort(Comparator.comparingLong(Delivery::atNanos).thenComparingInt(Delivery::hops));
+        ordered.sort(Comparator.comparingLong(route -> route.deliveries().getFirst().atNanos()));
         return ordered;
     }
 

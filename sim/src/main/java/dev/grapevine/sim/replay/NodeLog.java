@@ -81,11 +81,11 @@ final class NodeLog {
         }
         state = replay.state();
         endNanos = replayed ? replay.nowNanos() : read(recording);
-        ended = recording.ended();
-        Difference difference = replay.difference();
-        String obstacle = replay.obstacle();
+        ended = recording.closedCleanly();
+        Divergence difference = replay.divergence();
+        String obstacle = replay.incompleteReason();
         problem = difference != null
-                ? "differs at input " + difference.input() + ": " + difference.what()
+                ? "differs at input " + difference.input() + ": " + difference.detail()
                 : obstacle == null ? "" : obstacle;
     }
 
@@ -93,7 +93,7 @@ final class NodeLog {
     private long read(Recording recording) throws IOException {
         long last = 0;
         for (Entry.Handled next; (next = recording.next()) != null; last = next.nowNanos())
-            for (MembershipEvent event : recording.found())
+            for (MembershipEvent event : recording.membershipEvents())
                 if (event instanceof MemberChanged) published.add(new Published(next.nowNanos(), event));
         return last;
     }

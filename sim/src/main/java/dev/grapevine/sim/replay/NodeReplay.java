@@ -5,7 +5,7 @@ import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.sim.Draws;
+import dev.grapevine.sim.Rng;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 
@@ -24,7 +24,7 @@ public final class NodeReplay {
             throw new RecordingException(
                     "this is a recording of a machine called " + header.machine() + ", which this program cannot make");
         NodeSettings settings = settings(header, keys);
-        return new NodeMachine(settings, Draws.generator(header.seed()));
+        return new NodeMachine(settings, Rng.generator(header.seed()));
     }
 
     /** The node's settings. */

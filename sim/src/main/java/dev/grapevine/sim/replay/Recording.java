@@ -30,12 +30,12 @@ public final class Recording {
     private final Entry.Header header;
     private int nextSegment;
     private @Nullable EntryDecoder decoder;
-    private String place = "";
-    private long number;
-    private long missing;
+    private String segmentName = "";
+    private long nextInputIndex;
+    private long missingInputs;
     private int startsAt;
     private int tornBytes;
-    private boolean ended;
+    private boolean closedCleanly;
 
     private Recording(Path folder, List<Path> segments, KeyFinder keys) throws IOException {
         this.folder = folder;
@@ -44,7 +44,7 @@ public final class Recording {
         Entry.Header first = openNext();
         if (first == null) throw new RecordingException(segments.getFirst() + " ends before its first record");
         this.header = first;
-        this.number = first.firstInput();
+        this.nextInputIndex = first.firstInput();
     }
 
     /**
@@ -138,42 +138,42 @@ public final class Recording {
                     return null;
                 }
                 case Entry.Handled handled -> {
-                    number++;
+                    nextInputIndex++;
                     return handled;
                 }
                 case Entry.Gap(long count) -> {
-                    number += count;
-                    missing += count;
+                    nextInputIndex += count;
+                    missingInputs += count;
                 }
                 case Entry.End(long inputs) -> {
-                    if (inputs != number)
+                    if (inputs != nextInputIndex)
                         throw new RecordingException(
-                                place + ": " + inputs + " inputs were recorded, and " + number + " are here");
-                    ended = true;
+                                segmentName + ": " + inputs + " inputs were recorded, and " + nextInputIndex + " are here");
+                    closedCleanly = true;
                 }
-                case Entry.Header again -> throw new RecordingException(place + ": a header within a segment");
+                case Entry.Header again -> throw new RecordingException(segmentName + ": a header within a segment");
             }
         }
     }
 
     /** The member changes that the machine published at the last input of {@link #next}, with their evidence. */
-    public List<MembershipEvent> found() {
+    public List<MembershipEvent> membershipEvents() {
         return decoder == null ? List.of() : decoder.membershipEvents();
     }
 
     /** The number of the last input of {@link #next}, from 0 at the start of the node. */
-    public long number() {
-        return number - 1;
+    public long inputIndex() {
+        return nextInputIndex - 1;
     }
 
     /** Where the record of the last input of {@link #next} starts: file and byte. */
-    public String place() {
-        return place + ", byte " + startsAt;
+    public String location() {
+        return segmentName + ", byte " + startsAt;
     }
 
     /** Inputs missing before the last input of {@link #next}, without those before the recording's beginning. */
-    public long missing() {
-        return missing;
+    public long missingInputs() {
+        return missingInputs;
     }
 
     /** Bytes of half a record at the end of the last file: the process ended while writing it. */
@@ -182,8 +182,8 @@ public final class Recording {
     }
 
     /** Whether the node was stopped in order; false before the end is reached. */
-    public boolean ended() {
-        return ended;
+    public boolean closedCleanly() {
+        return closedCleanly;
     }
 
     private @Nullable Entry entry() throws IOException {
@@ -194,7 +194,7 @@ public final class Recording {
             boolean last = nextSegment == segments.size();
             if (decoder.tornBytes() > 0 && !last)
                 throw new RecordingException(
-                        place + " is damaged: it ends within the record at byte " + decoder.offset());
+                        segmentName + " is damaged: it ends within the record at byte " + decoder.offset());
             tornBytes = decoder.tornBytes();
             if (last) return null;
             Entry.Header next = openNext();
@@ -203,9 +203,9 @@ public final class Recording {
                 return null;
             }
             if (next.recording() != header.recording())
-                throw new RecordingException(place + " belongs to another recording");
-            if (next.firstInput() != number)
-                throw new RecordingException(place + " begins with input " + next.firstInput() + ", and " + number
+                throw new RecordingException(segmentName + " belongs to another recording");
+            if (next.firstInput() != nextInputIndex)
+                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", and " + nextInputIndex
                         + " should follow: a file is missing");
         }
         return null;
@@ -213,18 +213,18 @@ public final class Recording {
 
     private Entry.@Nullable Header openNext() throws IOException {
         Path file = segments.get(nextSegment++);
-        place = folder.getFileName() + "/" + file.getFileName();
+        segmentName = folder.getFileName() + "/" + file.getFileName();
         long size = Files.size(file);
         if (size > MOST_SEGMENT_BYTES)
-            throw new RecordingException(place + " is too large for a segment: " + size + " bytes");
-        EntryDecoder opened = new EntryDecoder(ByteBuffer.wrap(Files.readAllBytes(file)), place, keys);
+            throw new RecordingException(segmentName + " is too large for a segment: " + size + " bytes");
+        EntryDecoder opened = new EntryDecoder(ByteBuffer.wrap(Files.readAllBytes(file)), segmentName, keys);
         decoder = opened;
         Entry first = opened.next();
         if (first == null) {
             if (nextSegment == segments.size()) return null;
-            throw new RecordingException(place + " is damaged: it ends within its first record");
+            throw new RecordingException(segmentName + " is damaged: it ends within its first record");
         }
         if (first instanceof Entry.Header found) return found;
-        throw new RecordingException(place + " does not begin with a header");
+        throw new RecordingException(segmentName + " does not begin with a header");
     }
 }

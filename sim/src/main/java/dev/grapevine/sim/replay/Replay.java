@@ -26,9 +26,9 @@ public final class Replay {
         RUNNING,
         /** Every recorded input was replayed, and every effect was the same. */
         SAME,
-        /** The machine did something different: see {@link #difference}. */
+        /** The machine did something different: see {@link #divergence}. */
         DIFFERENT,
-        /** The recording has a gap here, or a command that could not be recorded: see {@link #obstacle}. */
+        /** The recording has a gap here, or a command that could not be recorded: see {@link #incompleteReason}. */
         INCOMPLETE
     }
 
@@ -37,8 +37,8 @@ public final class Replay {
     private final Effects effects = new Effects();
     private final EffectHash hash;
     private State state = State.RUNNING;
-    private @Nullable Difference difference;
-    private @Nullable String obstacle;
+    private @Nullable Divergence divergence;
+    private @Nullable String incompleteReason;
     private Entry.@Nullable Handled next;
     private Entry.@Nullable Handled last;
     private long inputs;
@@ -68,13 +68,13 @@ public final class Replay {
     }
 
     /** The first difference; null while there is none. */
-    public @Nullable Difference difference() {
-        return difference;
+    public @Nullable Divergence divergence() {
+        return divergence;
     }
 
     /** Why the replay cannot go on; null if it can. */
-    public @Nullable String obstacle() {
-        return obstacle;
+    public @Nullable String incompleteReason() {
+        return incompleteReason;
     }
 
     /** How many inputs were replayed. */
@@ -135,14 +135,14 @@ public final class Replay {
     private void advance() throws IOException {
         next = recording.next();
         if (next == null) state = State.SAME;
-        else if (recording.missing() > 0)
-            stop("the recording has a gap: " + recording.missing() + " inputs from number " + inputs
+        else if (recording.missingInputs() > 0)
+            stop("the recording has a gap: " + recording.missingInputs() + " inputs from number " + inputs
                     + " on are missing");
     }
 
     private void stop(String why) {
         state = State.INCOMPLETE;
-        obstacle = why;
+        incompleteReason = why;
     }
 
     // The machine has read its buffer, and callers want to read it too.
@@ -162,7 +162,7 @@ public final class Replay {
                     + seconds(then.nextDeadlineNanos());
         if (what == null) return;
         state = State.DIFFERENT;
-        difference = new Difference(inputs, now.nowNanos(), recording.place(), describe(now.input()), what);
+        divergence = new Divergence(inputs, now.nowNanos(), recording.location(), describe(now.input()), what);
     }
 
     private @Nullable String differs(InputResult then, @Nullable RuntimeException thrown) {

@@ -41,30 +41,30 @@ record Fault(
             "drift",
             "partition",
             "ring",
-            "deaf",
-            "mute",
+            "drop-inbound",
+            "drop-outbound",
             "lose-sent",
             "lose-received",
-            "no-datagrams",
+            "block-udp",
             "move",
             "swap",
-            "mix-up",
+            "wrong-seed",
             "join",
             "leave",
             "gossip",
-            "talk",
+            "publish",
             "suspend",
             "clock",
             "clone",
             "replay",
-            "extremes");
+            "extreme-values");
 
     /** Reads a fault; null if the seed decides that it does not happen. */
-    static @Nullable Fault read(Section section, int nodes) {
+    static @Nullable Fault read(ConfigSection section, int nodes) {
         String kind = section.choice("kind", KINDS, "");
         long at = section.nanos("at", 0);
         long lasts = section.nanos("for", 0);
-        int all = kind.equals("partition") || kind.equals("ring") || kind.equals("no-datagrams") ? nodes : 1;
+        int all = kind.equals("partition") || kind.equals("ring") || kind.equals("block-udp") ? nodes : 1;
         int hosts = kind.equals("join") ? section.whole("hosts", 1, 1, 100_000) : section.hosts("hosts", all, nodes);
         if (hosts == 0) throw section.wrong("hosts is 0");
         boolean blinks = section.has("on") || section.has("off");
@@ -77,17 +77,17 @@ record Fault(
             case "ring" -> section.whole("reach", 1, 1, Math.max(1, nodes));
             case "drift" -> section.number("ppm", 100, -400_000, 400_000);
             case "slow" -> section.nanos("cost", 10_000_000);
-            case "starve" -> section.nanos("longest", 3_000_000_000L);
-            case "churn", "talk" -> section.nanos("every", 1_000_000_000);
+            case "starve" -> section.nanos("max-pause", 3_000_000_000L);
+            case "churn", "publish" -> section.nanos("every", 1_000_000_000);
             case "clock" -> section.number("seconds", 3600, -1e8, 1e8);
-            case "extremes" -> section.whole("packets", 100, 1, 1_000_000);
+            case "extreme-values" -> section.whole("packets", 100, 1, 1_000_000);
             default -> 0;
         };
         long over = section.nanos("over", 0);
         boolean restarts = kind.equals("restart") || kind.equals("churn") || kind.equals("backup");
         long down = restarts ? section.nanos("down", 1_000_000_000) : 0;
         boolean flag = restarts && section.flag("without-disk") || kind.equals("partition") && section.flag("one-way");
-        if ((kind.equals("churn") || kind.equals("talk") || kind.equals("starve")) && (lasts == 0 || amount == 0))
+        if ((kind.equals("churn") || kind.equals("publish") || kind.equals("starve")) && (lasts == 0 || amount == 0))
             throw section.wrong(kind + " needs for and every above 0");
         if (kind.equals("clone") && lasts == 0) throw section.wrong("a clone needs for, the time until it is gone");
         if (kind.equals("backup") && lasts == 0)
@@ -105,7 +105,7 @@ record Fault(
     /** Whether the affected hosts still count as healthy. */
     boolean isHarmless() {
         return switch (kind) {
-            case "join", "gossip", "leave", "mix-up", "talk", "replay", "starve" -> true;
+            case "join", "gossip", "leave", "wrong-seed", "publish", "replay", "starve" -> true;
             default -> false;
         };
     }

@@ -1,5 +1,8 @@
 package dev.grapevine.sim.scenario;
 
+import dev.grapevine.wire.Envelope;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.core.Effects;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Estimates the memory of a machine: everything reachable from it, without the parts that all machines share. */
 final class Footprint {
     private static final int OBJECT_BYTES = 32;
-    private static final Set<String> SHARED = Set.of("Effects", "NodeSettings", "Envelope");
+    private static final Set<Class<?>> SHARED = Set.of(Effects.class, NodeSettings.class, Envelope.class);
 
     private record Found(Object object, String owner) {}
 
@@ -65,7 +68,7 @@ final class Footprint {
                 add(value, owner);
             });
         } else if (type.getName().startsWith("dev.grapevine.") && !type.isHidden()) {
-            if (SHARED.contains(type.getSimpleName())) return;
+            if (SHARED.contains(type)) return;
             fields(object, type, type.isRecord() ? owner : type.getSimpleName());
         }
         byClass.merge(owner, bytes, Long::sum);

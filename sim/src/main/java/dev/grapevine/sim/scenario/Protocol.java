@@ -5,7 +5,7 @@ import dev.grapevine.core.Event;
 import dev.grapevine.core.Machine;
 import dev.grapevine.membership.Evidence;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.sim.Start;
+import dev.grapevine.sim.BootContext;
 import dev.grapevine.swim.MemberCommand;
 import java.util.List;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ public interface Protocol {
      * @param cluster the name of its cluster, if the protocol has such names
      * @param node the name of its member
      */
-    Machine start(String cluster, String node, Start start);
+    Machine start(String cluster, String node, BootContext start);
 
     /** Translates a command for this protocol; null if the protocol has none like it. */
     @Nullable

@@ -50,7 +50,7 @@ public final class Scenario {
             "state-writers",
             "state-churn",
             "state-backup",
-            "state-facts",
+            "state-node-state",
             "state-joiner",
             "state-hot-key",
             "state-deletions",
@@ -91,38 +91,38 @@ public final class Scenario {
     final long bytesPerSecond;
     final List<Fault> faults = new ArrayList<>();
     private final int listedFaults;
-    final List<Writing> writes = new ArrayList<>();
-    final Expect expect;
+    final List<Workload> writes = new ArrayList<>();
+    final Expectations expect;
 
     private Scenario(String source, Config config, long seed) {
-        Section root = new Section(config.root(), "", seed);
+        ConfigSection root = new ConfigSection(config.root(), "", seed);
         this.seed = seed;
         name = root.text("name", source);
         nodes = root.whole("nodes", 10, 1, 100_000);
         clusters = root.whole("clusters", 1, 1, nodes);
         seeds = root.whole("seeds", 1, 1, 100);
-        named = root.has("named") && root.happens("named");
-        sealed = root.has("sealed") && root.happens("sealed");
+        named = root.has("join-by-name") && root.happens("join-by-name");
+        sealed = root.has("encrypted") && root.happens("encrypted");
         protocol = protocol(root);
-        settings = Settings.membership(
+        settings = SettingsParser.membership(
                 root.section("settings"),
                 MembershipSettings.of(
                         MembershipSettings.Profile.valueOf(root.choice("profile", List.of("local", "lan", "wan"), "lan")
                                 .toUpperCase(Locale.ROOT))));
-        rumors = Settings.rumors(root.section("rumors"), settings);
-        Section state = root.section("state");
-        parts = Settings.parts(state);
-        awaits = state.number("awaits", 0, 0, 1);
+        rumors = SettingsParser.rumors(root.section("rumors"), settings);
+        ConfigSection state = root.section("state");
+        parts = SettingsParser.parts(state);
+        awaits = state.number("await-fraction", 0, 0, 1);
         state.finish();
         retentionMillis = (int) (root.nanos("retention", 600 * SECOND) / 1_000_000);
-        startOverNanos = root.nanos("start-over", 0);
+        startOverNanos = root.nanos("ramp-up", 0);
         durationNanos = root.nanos("duration", 60 * SECOND);
         if (durationNanos == 0) throw root.wrong("duration is 0");
-        Section network = root.section("network");
+        ConfigSection network = root.section("network");
         bytesPerSecond = (long) network.number("bytes-per-second", 0, 0, 1e12);
         link = readLink(network, seed);
         List<Integer> without = root.wholes("without");
-        List<Section> sections = root.sections("faults");
+        List<ConfigSection> sections = root.sections("faults");
         listedFaults = sections.size();
         for (int i = 0; i < sections.size(); i++) {
             Fault fault = Fault.read(sections.get(i), nodes); // null if the seed leaves it out
@@ -134,15 +134,15 @@ public final class Scenario {
                 throw sections.get(i).wrong(protocol.name() + " has no way to " + fault.kind());
             faults.add(fault);
         }
-        for (Section section : root.sections("writes")) {
-            Writing writing = Writing.read(section, nodes); // null if the seed leaves it out
+        for (ConfigSection section : root.sections("writes")) {
+            Workload writing = Workload.read(section, nodes); // null if the seed leaves it out
             if (writing == null) continue;
             if (writing.atNanos() >= durationNanos) throw section.wrong("it would begin after the end of the run");
             writes.add(writing);
         }
         if (clusters > 1 && !writes.isEmpty())
             throw root.wrong("writes are for one cluster, and there are " + clusters);
-        expect = Expect.read(root.section("expect"));
+        expect = Expectations.read(root.section("expect"));
         root.text("about", "");
         root.has("let"); // values that the rest of the file refers to, as ${let.name}
         root.finish();
@@ -174,7 +174,7 @@ public final class Scenario {
         }
     }
 
-    private static @Nullable Protocol protocol(Section root) {
+    private static @Nullable Protocol protocol(ConfigSection root) {
         Map<String, Protocol> others = new TreeMap<>();
         for (Protocol other : ServiceLoader.load(Protocol.class)) others.put(other.name(), other);
         List<String> names = new ArrayList<>(List.of(NATIVE));
@@ -258,8 +258,8 @@ public final class Scenario {
         }
     }
 
-    private static Link readLink(Section network, long seed) {
-        Section latency = network.section("latency");
+    private static Link readLink(ConfigSection network, long seed) {
+        ConfigSection latency = network.section("latency");
         Latency model = switch (latency.choice(
                 "model", List.of("constant", "uniform", "log-normal", "matrix", "distance"), "uniform")) {
             case "constant" -> new Latency.Constant(latency.nanos("value", 400_000));
@@ -272,7 +272,7 @@ public final class Scenario {
             default -> uniform(latency);
         };
         latency.finish();
-        Section burst = network.section("burst");
+        ConfigSection burst = network.section("burst");
         Loss loss = network.has("burst")
                 ? new Loss.Bursty(
                         burst.number("to-bad", 0.01, 0, 1),
@@ -293,9 +293,9 @@ public final class Scenario {
         return link;
     }
 
-    private static Latency uniform(Section latency) {
-        long least = latency.nanos("least", 200_000);
-        long most = latency.nanos("most", Math.max(least, 600_000));
+    private static Latency uniform(ConfigSection latency) {
+        long least = latency.nanos("min", 200_000);
+        long most = latency.nanos("max", Math.max(least, 600_000));
         if (most < least) throw latency.wrong("least is above most");
         return new Latency.Uniform(least, most);
     }

@@ -6,7 +6,7 @@ import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.sim.Simulation;
-import dev.grapevine.sim.Wiretap;
+import dev.grapevine.sim.PacketCapture;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,13 +33,13 @@ public final class ScenarioRun {
 
     private final Scenario scenario;
     private final Simulation sim;
-    private final Nodes factory;
-    private final Measures measures;
-    private final Faults faults;
-    private final StateMeasures state;
-    private final Deliveries deliveries;
-    private final Days days;
-    private final @Nullable Wiretap tap;
+    private final NodeFactory factory;
+    private final RunMetrics measures;
+    private final FaultInjector faults;
+    private final StateMetrics state;
+    private final DeliveryChecker deliveries;
+    private final DailyUsage days;
+    private final @Nullable PacketCapture tap;
     private long quietBytes;
     private long settledBytes;
     private long joinedAtNanos = -1;
@@ -54,28 +54,28 @@ public final class ScenarioRun {
     public ScenarioRun(Scenario scenario) {
         this.scenario = scenario;
         sim = Simulation.of(scenario.seed);
-        factory = new Nodes(
+        factory = new NodeFactory(
                 scenario.settings,
                 scenario.rumors,
                 scenario.parts,
                 scenario.clusters,
                 scenario.protocol,
                 scenario.sealed);
-        measures = new Measures(sim, factory, scenario.expect);
+        measures = new RunMetrics(sim, factory, scenario.expect);
         sim.observe(measures);
         sim.network().link(scenario.link);
-        deliveries = new Deliveries(sim, factory, scenario.retentionMillis, measures::breach);
+        deliveries = new DeliveryChecker(sim, factory, scenario.retentionMillis, measures::breach);
         sim.observe(deliveries);
-        days = new Days(sim);
+        days = new DailyUsage(sim);
         tap = scenario.faults.stream()
-                        .anyMatch(fault -> List.of("replay", "extremes").contains(fault.kind()))
-                ? Wiretap.on(sim, RECORDED)
+                        .anyMatch(fault -> List.of("replay", "extreme-values").contains(fault.kind()))
+                ? PacketCapture.on(sim, RECORDED)
                 : null;
         if (scenario.named) every(NAME_NANOS, this::rename);
         lastStartNanos = scenario.startOverNanos;
         for (int i = 0; i < scenario.nodes; i++) addNode(i * scenario.startOverNanos / scenario.nodes);
         rename();
-        faults = new Faults(this, sim, measures);
+        faults = new FaultInjector(this, sim, measures);
         for (int i = 0; i < scenario.faults.size(); i++) {
             Fault fault = scenario.faults.get(i);
             faults.arrange(fault, i);
@@ -83,14 +83,14 @@ public final class ScenarioRun {
             if (fault.kind().equals("join")) lastStartNanos = Math.max(lastStartNanos, fault.endsNanos());
         }
         sim.at(lastStartNanos + SETTLES_NANOS, () -> settledBytes = bytesSent());
-        state = new StateMeasures(sim, measures::breach, measures::forgedNanos);
+        state = new StateMetrics(sim, measures::breach, measures::forgedNanos);
         if (!scenario.writes.isEmpty()) arrangeWrites(Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES));
         // Long runs need fewer samples.
         long sampleNanos = Math.max(SECOND, scenario.durationNanos / MAX_SAMPLES);
         every(sampleNanos, () -> measures.sample(sampleNanos));
         every(sampleNanos, () -> deliveries.sample(sampleNanos));
         every(Math.max(LOOK_NANOS, sampleNanos / 20), this::look);
-        every(Days.DAY_NANOS, days::sample);
+        every(DailyUsage.DAY_NANOS, days::sample);
         if (scenario.durationNanos > 60 * SECOND)
             sim.at(scenario.durationNanos - 60 * SECOND, () -> quietBytes = bytesSent());
         if (scenario.expect.has("failed-at-most")) every(SECOND, measures::lookForWronglyFailed);
@@ -99,7 +99,7 @@ public final class ScenarioRun {
     /** Points the cluster's name to its running hosts, with some delay. */
     private void rename() {
         sim.network()
-                .name(
+                .setDnsRecord(
                         NAME.substring(0, NAME.indexOf(':')),
                         sim.hosts().stream()
                                 .filter(host -> !factory.isClone(host) && (host.isUp() || sim.nowNanos() == 0))
@@ -116,7 +116,7 @@ public final class ScenarioRun {
     private void arrangeWrites(long sampleNanos) {
         sim.observe(state);
         every(sampleNanos, () -> state.sample(sampleNanos));
-        Writers writers = new Writers(sim, state, scenario.awaits);
+        WorkloadRunner writers = new WorkloadRunner(sim, state, scenario.awaits);
         for (int i = 0; i < scenario.writes.size(); i++) {
             writers.arrange(scenario.writes.get(i), i);
             lastWriteNanos = Math.max(lastWriteNanos, scenario.writes.get(i).endsNanos());
@@ -129,8 +129,8 @@ public final class ScenarioRun {
     }
 
     /** Collects data for a report from now on. This does not change the run. */
-    public Chronicle chronicle() {
-        Chronicle chronicle = new Chronicle(sim);
+    public Timeline timeline() {
+        Timeline chronicle = new Timeline(sim);
         sim.observe(chronicle);
         measures.chronicle(chronicle);
         return chronicle;
@@ -145,13 +145,13 @@ public final class ScenarioRun {
         return sim;
     }
 
-    Nodes nodes() {
+    NodeFactory nodes() {
         return factory;
     }
 
     /** Records datagrams; null if no fault needs that. */
     @Nullable
-    Wiretap tap() {
+    PacketCapture tap() {
         return tap;
     }
 
@@ -159,7 +159,7 @@ public final class ScenarioRun {
         return scenario.sealed;
     }
 
-    Measures measures() {
+    RunMetrics measures() {
         return measures;
     }
 
@@ -185,13 +185,13 @@ public final class ScenarioRun {
     }
 
     /** Runs to the end and checks the rules. */
-    public Outcome run() {
+    public ScenarioResult run() {
         runUntilNanos(scenario.durationNanos);
         return finish();
     }
 
     /** Checks the rules for the part that was run. The final rules apply only if the end was reached. */
-    public Outcome finish() {
+    public ScenarioResult finish() {
         measures.finish();
         state.finish();
         if (sim.nowNanos() >= scenario.durationNanos) judge();
@@ -204,16 +204,16 @@ public final class ScenarioRun {
         metrics.put("falsePositivesByHealthy", measures.falseByHealthy);
         metrics.put("falsePositivesByUnhealthy", measures.falseByUnhealthy);
         metrics.put("liveMembersFailed", measures.liveFailed.cardinality());
-        metrics.put("bytesPerNodeAndSecond", measures.bytesPerSecond.asRate());
-        metrics.put("bytesReceivedPerNodeAndSecond", measures.receivedPerSecond.asRate());
-        metrics.put("packetsPerNodeAndSecond", measures.packetsPerSecond.asRate());
+        metrics.put("bytesPerNodePerSecond", measures.bytesPerSecond.asRate());
+        metrics.put("bytesReceivedPerNodePerSecond", measures.receivedPerSecond.asRate());
+        metrics.put("packetsPerNodePerSecond", measures.packetsPerSecond.asRate());
         metrics.put("largestPacketBytes", measures.largestPacketBytes);
         metrics.put("distinctSizesSeen", measures.sizesSeen.cardinality());
         metrics.put("joinedSeconds", joinedAtNanos < 0 ? null : (joinedAtNanos - lastStartNanos) / 1e9);
         metrics.put("convergedSeconds", convergedAtNanos < 0 ? null : (convergedAtNanos - lastFaultNanos) / 1e9);
         double settledSeconds = (sim.nowNanos() - lastStartNanos - SETTLES_NANOS) / 1e9;
         metrics.put(
-                "settledBytesPerNodeAndSecond",
+                "settledBytesPerNodePerSecond",
                 settledSeconds <= 0
                         ? null
                         : Math.round((bytesSent() - settledBytes) / settledSeconds / scenario.nodes * 10) / 10.0);
@@ -226,7 +226,7 @@ public final class ScenarioRun {
             metrics.putAll(state.metrics());
             metrics.put("stateConvergedSeconds", sameStateAtNanos < 0 ? null : sinceQuiet(sameStateAtNanos) / 1e9);
         }
-        return new Outcome(
+        return new ScenarioResult(
                 scenario.name,
                 scenario.seed,
                 scenario.nodes,
@@ -251,7 +251,7 @@ public final class ScenarioRun {
      * cluster that have not left, as an operator would list them.
      */
     void join(Host host) {
-        if (scenario.parts.persistState() && host.boots() > 1) sim.command(host, KeptState.restore(sim.backup(host)));
+        if (scenario.parts.persistState() && host.boots() > 1) sim.command(host, PersistedState.restore(sim.backup(host)));
         if (scenario.named) {
             sim.command(host, new MemberCommand.Join(List.of(NAME)));
             return;
@@ -267,7 +267,7 @@ public final class ScenarioRun {
     }
 
     static boolean hasLeft(Host host) {
-        Beliefs node = Nodes.beliefs(host);
+        MembershipView node = NodeFactory.beliefs(host);
         return node != null && node.isLeaving();
     }
 
@@ -318,7 +318,7 @@ public final class ScenarioRun {
         boolean[] any = new boolean[scenario.clusters];
         boolean some = false;
         for (Host host : sim.hosts()) {
-            Beliefs node = Nodes.beliefs(host);
+            MembershipView node = NodeFactory.beliefs(host);
             if (node == null || !isMember(host)) continue;
             int cluster = factory.clusterOf(host.index());
             if (node.liveMembers() != running[cluster]) return false;
@@ -336,12 +336,12 @@ public final class ScenarioRun {
     }
 
     private static boolean isMember(Host host) {
-        Beliefs node = Nodes.beliefs(host);
+        MembershipView node = NodeFactory.beliefs(host);
         return host.isUp() && node != null && !node.isLeaving();
     }
 
     private void judge() {
-        Expect expect = scenario.expect;
+        Expectations expect = scenario.expect;
         within("joined-within", joinedAtNanos < 0 ? -1 : joinedAtNanos - lastStartNanos);
         within("converged-within", convergedAtNanos < 0 ? -1 : convergedAtNanos - lastFaultNanos);
         if (!scenario.writes.isEmpty()) {
@@ -352,16 +352,16 @@ public final class ScenarioRun {
         }
         deliveries.judge();
         long up = sim.hosts().stream().filter(Host::isUp).count();
-        atMost("quiet-bytes", (bytesSent() - quietBytes) / 60.0 / Math.max(1, up));
+        atMost("idle-bytes", (bytesSent() - quietBytes) / 60.0 / Math.max(1, up));
         atMost("growth", days.growth());
         if (expect.has("memory-ratio")) memory(expect.limit("memory-ratio"));
         if (measures.hasCrashes()) {
             boolean found = measures.missing() == 0;
             within("detect-median", found ? measures.pairs.quantile(0.5) : -1);
-            within("detect-most", found ? measures.pairs.quantile(0.999) : -1);
+            within("detect-p999", found ? measures.pairs.quantile(0.999) : -1);
         }
-        atMost("false-by-healthy", measures.falseByHealthy);
-        atMost("false-in-all", measures.falseByHealthy + measures.falseByUnhealthy);
+        atMost("false-positives-by-healthy", measures.falseByHealthy);
+        atMost("false-positives", measures.falseByHealthy + measures.falseByUnhealthy);
         atMost("seed-share", seedShare);
         if (expect.exactlyFaulty()) exactlyFaulty();
     }
@@ -406,10 +406,10 @@ public final class ScenarioRun {
 
     private void exactlyFaulty() {
         for (Host host : sim.hosts()) {
-            Beliefs node = Nodes.beliefs(host);
+            MembershipView node = NodeFactory.beliefs(host);
             if (node == null || measures.afflicted.get(host.index())) continue;
             for (Member member : node.members()) {
-                boolean faulty = measures.afflicted.get(Nodes.host(member.name()));
+                boolean faulty = measures.afflicted.get(NodeFactory.host(member.name()));
                 if (faulty == (member.status() == Status.FAILED || member.status() == Status.LEFT)) continue;
                 measures.breach(
                         "exactly-faulty",

@@ -7,7 +7,7 @@ import dev.grapevine.core.Input;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.rumor.Rumor;
-import dev.grapevine.sim.Drop;
+import dev.grapevine.sim.DropReason;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
 import dev.grapevine.stack.NodeMachine;
@@ -70,12 +70,12 @@ public final class Transcript implements Observer {
     }
 
     @Override
-    public void dropped(long atNanos, Host from, Address to, int sizeBytes, Drop why) {
+    public void dropped(long atNanos, Host from, Address to, int sizeBytes, DropReason why) {
         line(atNanos, from, "loses " + sizeBytes + " bytes to " + name(to) + ": " + why);
     }
 
     @Override
-    public void happened(long atNanos, Host host, String what) {
+    public void hostEvent(long atNanos, Host host, String what) {
         line(atNanos, host, "! " + what);
     }
 
@@ -88,9 +88,9 @@ public final class Transcript implements Observer {
     }
 
     private void line(long atNanos, Host host, String what) {
-        names.put(host.address(), Nodes.name(host.index()));
+        names.put(host.address(), NodeFactory.name(host.index()));
         if (onlyHost >= 0 && host.index() != onlyHost) return;
-        lines.accept(String.format(Locale.ROOT, "%12.6f %-6s %s", atNanos / 1e9, Nodes.name(host.index()), what));
+        lines.accept(String.format(Locale.ROOT, "%12.6f %-6s %s", atNanos / 1e9, NodeFactory.name(host.index()), what));
     }
 
     private String describe(Event event) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ExperimentTest {
     private static Summary run(Epidemic epidemic, int runs, int threads) {
-        return new Experiment(epidemic, new Spread.AntiEntropy(), runs, 7, threads).run(Experiment.Progress.NONE);
+        return new Experiment(epidemic, new Dissemination.AntiEntropy(), runs, 7, threads).run(Experiment.Progress.NONE);
     }
 
     @ParameterizedTest
@@ -20,7 +20,7 @@ class ExperimentTest {
     void anyNumberOfThreadsGivesTheSameHash(Exchange exchange) {
         for (Epidemic epidemic : new Epidemic[] {
             Epidemic.of(1 << 20, exchange, 1),
-            Epidemic.of(1 << 20, exchange, 2).with(Link.losing(0.1)),
+            Epidemic.of(1 << 20, exchange, 2).with(LinkReliability.withLoss(0.1)),
             Epidemic.of(3000, exchange, 1).with(Clock.POISSON)
         }) {
             long hash = run(epidemic, 3, 1).hash();
@@ -32,7 +32,7 @@ class ExperimentTest {
     /** Recorded once. If another JVM gives another value, runs can no longer be repeated from their seed. */
     @Test
     void theHashIsTheSameOnEveryJvm() {
-        assertThat(run(Epidemic.of(1 << 20, Exchange.PUSH_PULL, 1).with(Link.losing(0.05)), 2, 2)
+        assertThat(run(Epidemic.of(1 << 20, Exchange.PUSH_PULL, 1).with(LinkReliability.withLoss(0.05)), 2, 2)
                         .hash())
                 .isEqualTo(GOLDEN_BLOCKS);
         assertThat(run(Epidemic.of(1000, Exchange.PUSH_PULL, 3).with(Clock.POISSON), 20, 2)
@@ -46,19 +46,19 @@ class ExperimentTest {
     @ParameterizedTest(name = "{0}, fanout {1}, loss {2}")
     @CsvSource({"push-pull, 1, 0", "push-pull, 2, 0.2", "pull, 3, 0.1", "push, 3, 0.3"})
     void drawingByNumberDrawingByBlockAndContactByContactAgree(String exchange, int fanout, double loss) {
-        Epidemic epidemic = Epidemic.of(1 << 19, Exchange.of(exchange), fanout).with(Link.losing(loss));
+        Epidemic epidemic = Epidemic.of(1 << 19, Exchange.of(exchange), fanout).with(LinkReliability.withLoss(loss));
         int runs = 6;
         double[][] figures = new double[3][2];
         double[] squares = new double[3];
-        try (Workers workers = new Workers(2)) {
+        try (WorkerPool workers = new WorkerPool(2)) {
             for (int run = 0; run < runs; run++) {
-                Outcome[] ways = {
+                RunResult[] ways = {
                     BlockRounds.run(epidemic, 1, run, workers, 1.0 / 8, Experiment.Progress.NONE),
                     BlockRounds.run(epidemic, 2, run, workers, 0, Experiment.Progress.NONE),
                     DirectRounds.run(epidemic, 3, run)
                 };
                 for (int way = 0; way < ways.length; way++) {
-                    Outcome outcome = ways[way];
+                    RunResult outcome = ways[way];
                     figures[way][0] += outcome.meanReception() / runs;
                     figures[way][1] += outcome.checkedPayloads() / (double) epidemic.nodes() / runs;
                     squares[way] += outcome.meanReception() * outcome.meanReception() / runs;
@@ -100,7 +100,7 @@ class ExperimentTest {
         Summary halved = run(all.withLive(1 << 18), 4, 2);
         assertThat(halved.residue().mean()).isZero();
         assertThat(halved.rounds().mean()).isGreaterThan(healthy.rounds().mean() + 3);
-        assertThat(halved.roundsOfRuns()).hasSize(4);
+        assertThat(halved.roundsPerRun()).hasSize(4);
     }
 
     @ParameterizedTest(name = "degree {0}, {1} crashed")
@@ -108,7 +108,7 @@ class ExperimentTest {
     void aFloodReachesWithinItsComponentOnly(int degree, double crashed) {
         int live = (int) (2000 * (1 - crashed));
         Epidemic epidemic = Epidemic.of(2000, Exchange.PUSH, 1).withLive(live);
-        Summary summary = new Experiment(epidemic, new Spread.Flooding(degree), 10, 1, 2).run(Experiment.Progress.NONE);
+        Summary summary = new Experiment(epidemic, new Dissemination.Flooding(degree), 10, 1, 2).run(Experiment.Progress.NONE);
         if (crashed == 0) assertThat(summary.residue().mean()).isZero();
         if (crashed == 0.9) assertThat(summary.residue().mean()).isGreaterThan(0.8);
     }
@@ -116,14 +116,14 @@ class ExperimentTest {
     @Test
     void contradictoryOptionsAreRefused() {
         Epidemic push = Epidemic.of(1001, Exchange.PUSH, 1);
-        assertThatThrownBy(() -> new Experiment(push, new Spread.Flooding(5), 1, 1, 1))
+        assertThatThrownBy(() -> new Experiment(push, new Dissemination.Flooding(5), 1, 1, 1))
                 .hasMessageContaining("graph");
-        assertThatThrownBy(() -> new Experiment(push.with(Clock.POISSON), new Spread.InfectAndDie(), 1, 1, 1))
+        assertThatThrownBy(() -> new Experiment(push.with(Clock.POISSON), new Dissemination.InfectAndDie(), 1, 1, 1))
                 .hasMessageContaining("clock");
         assertThatThrownBy(() -> Epidemic.of(0, Exchange.PUSH, 1)).hasMessageContaining("nodes");
         assertThatThrownBy(() -> Epidemic.of(10, Exchange.PUSH, 10)).hasMessageContaining("fanout");
-        assertThatThrownBy(() -> Link.losing(1)).hasMessageContaining("loss");
-        assertThatThrownBy(() -> Rumor.of("feedback-dice:2")).hasMessageContaining("feedback-dice");
-        assertThatThrownBy(() -> Rumor.of("blind-coin")).hasMessageContaining("k");
+        assertThatThrownBy(() -> LinkReliability.withLoss(1)).hasMessageContaining("loss");
+        assertThatThrownBy(() -> StopRule.of("feedback-dice:2")).hasMessageContaining("feedback-dice");
+        assertThatThrownBy(() -> StopRule.of("blind-coin")).hasMessageContaining("k");
     }
 }

@@ -19,40 +19,40 @@ class PeriodOracleTest {
         "1000, push-pull, 3, 2.05"
     })
     void meansAgreeWithAnIndependentMonteCarlo(int nodes, String exchange, int fanout, double expected) {
-        PeriodOracle oracle =
-                PeriodOracle.estimate(nodes, Exchange.of(exchange), fanout, Contacts.ONE_BY_ONE, 1, 1, 1500, 11);
+        ConvergenceEstimate oracle =
+                ConvergenceEstimate.estimate(nodes, Exchange.of(exchange), fanout, ContactOrder.SEQUENTIAL, 1, 1, 1500, 11);
         double tolerance = 4 * oracle.sd() / Math.sqrt(oracle.runs()) + 0.02;
         assertThat(oracle.mean()).isBetween(expected - tolerance, expected + tolerance);
     }
 
     @Test
     void callingPeersAtOnceIsSlowerThanOneAfterTheOther() {
-        PeriodOracle atOnce = PeriodOracle.estimate(100, Exchange.PUSH_PULL, 3, Contacts.AT_ONCE, 1, 1, 500, 3);
-        PeriodOracle inTurn = PeriodOracle.estimate(100, Exchange.PUSH_PULL, 3, Contacts.ONE_BY_ONE, 1, 1, 500, 3);
+        ConvergenceEstimate atOnce = ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.CONCURRENT, 1, 1, 500, 3);
+        ConvergenceEstimate inTurn = ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.SEQUENTIAL, 1, 1, 500, 3);
         assertThat(atOnce.mean()).isGreaterThan(inTurn.mean() + 0.3);
     }
 
     @Test
     void aSingleNodeNeedsNoTime() {
-        PeriodOracle oracle = PeriodOracle.estimate(1, Exchange.PUSH, 1, Contacts.AT_ONCE, 1, 1, 2, 1);
+        ConvergenceEstimate oracle = ConvergenceEstimate.estimate(1, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 1, 1, 2, 1);
         assertThat(oracle.mean()).isZero();
         assertThat(oracle.sd()).isZero();
     }
 
     @Test
     void theSameSeedGivesTheSameFigures() {
-        PeriodOracle first = PeriodOracle.estimate(50, Exchange.PULL, 2, Contacts.AT_ONCE, 0.9, 0.8, 20, 5);
-        assertThat(PeriodOracle.estimate(50, Exchange.PULL, 2, Contacts.AT_ONCE, 0.9, 0.8, 20, 5))
+        ConvergenceEstimate first = ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5);
+        assertThat(ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5))
                 .isEqualTo(first);
-        assertThat(PeriodOracle.estimate(50, Exchange.PULL, 2, Contacts.AT_ONCE, 0.9, 0.8, 20, 6))
+        assertThat(ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 6))
                 .isNotEqualTo(first);
     }
 
     @Test
     void impossibleSettingsAreRefused() {
-        assertThatThrownBy(() -> PeriodOracle.estimate(3, Exchange.PUSH, 3, Contacts.AT_ONCE, 1, 1, 2, 1))
+        assertThatThrownBy(() -> ConvergenceEstimate.estimate(3, Exchange.PUSH, 3, ContactOrder.CONCURRENT, 1, 1, 2, 1))
                 .hasMessageContaining("fanout");
-        assertThatThrownBy(() -> PeriodOracle.estimate(3, Exchange.PUSH, 1, Contacts.AT_ONCE, 0, 1, 2, 1))
+        assertThatThrownBy(() -> ConvergenceEstimate.estimate(3, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 0, 1, 2, 1))
                 .hasMessageContaining("success");
     }
 }

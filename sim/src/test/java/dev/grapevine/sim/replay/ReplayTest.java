@@ -121,11 +121,11 @@ class ReplayTest {
         Replay replay = replay(2);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
         assertThat(replay.inputs()).isEqualTo(2);
-        Difference difference = replay.difference();
+        Divergence difference = replay.divergence();
         assertThat(difference.input()).isEqualTo(1);
         assertThat(difference.atNanos()).isEqualTo(10);
-        assertThat(difference.given()).isEqualTo("command Add");
-        assertThat(difference.what()).isEqualTo("effect 1 of 1 is another one: answer command 1");
+        assertThat(difference.inputDescription()).isEqualTo("command Add");
+        assertThat(difference.detail()).isEqualTo("effect 1 of 1 is another one: answer command 1");
     }
 
     @Test
@@ -134,7 +134,7 @@ class ReplayTest {
         encoder.input(new Input.Tick(), 0);
         put(encoder.result(new Effects(), 9, null));
         file(0);
-        assertThat(replay(1).difference().what())
+        assertThat(replay(1).divergence().detail())
                 .isEqualTo("the next deadline is 0.000000000 s, recorded was 0.000000009 s");
     }
 
@@ -148,7 +148,7 @@ class ReplayTest {
         Replay replay = replay(1);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
         assertThat(replay.inputs()).isEqualTo(1);
-        assertThat(replay.obstacle()).contains("40 inputs from number 1 on are missing");
+        assertThat(replay.incompleteReason()).contains("40 inputs from number 1 on are missing");
     }
 
     @Test
@@ -160,7 +160,7 @@ class ReplayTest {
         Replay replay = replay(1);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
         assertThat(replay.inputs()).isEqualTo(1);
-        assertThat(replay.obstacle()).contains("input 1 was a command").contains(Run.class.getName());
+        assertThat(replay.incompleteReason()).contains("input 1 was a command").contains(Run.class.getName());
     }
 
     @Test

@@ -37,12 +37,12 @@ class MeasuresTest {
 
     static Stream<Arguments> breaches() {
         return Stream.of(
-                Arguments.of("no-rumor-delivered-twice", List.of(rumor(0), rumor(0))),
-                Arguments.of("nothing-delivered-that-was-not-sent", List.of(rumor(1))),
-                Arguments.of("incarnations-never-go-back", List.of(changed("n2", 9, 5), changed("n2", 9, 4))),
-                Arguments.of("incarnations-never-go-back", List.of(changed("n2", 9, 5), changed("n2", 8, 6))),
-                Arguments.of("clusters-never-mix", List.of(changed("n1", 9, 0))),
-                Arguments.of("why-never-empty", List.of(changed("n4", 9, 0))));
+                Arguments.of("no-duplicate-delivery", List.of(rumor(0), rumor(0))),
+                Arguments.of("no-spurious-delivery", List.of(rumor(1))),
+                Arguments.of("monotonic-incarnations", List.of(changed("n2", 9, 5), changed("n2", 9, 4))),
+                Arguments.of("monotonic-incarnations", List.of(changed("n2", 9, 5), changed("n2", 8, 6))),
+                Arguments.of("cluster-isolation", List.of(changed("n1", 9, 0))),
+                Arguments.of("evidence-never-empty", List.of(changed("n4", 9, 0))));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -52,7 +52,7 @@ class MeasuresTest {
         Host host = run.simulation().hosts().getFirst();
         for (Event event : events) run.measures().performing(run.nowNanos(), host, new Effect.Publish(event));
         run.measures().handled(run.nowNanos(), host);
-        assertThat(run.measures().breaches).extracting(Breach::rule).contains(rule);
+        assertThat(run.measures().breaches).extracting(Violation::invariant).contains(rule);
     }
 
     @ParameterizedTest(name = "{0} bytes")
@@ -66,7 +66,7 @@ class MeasuresTest {
 
     /** Two clusters of two; the hosts of the first are n0 and n2. */
     private static ScenarioRun run() {
-        Map<String, String> settings = Map.of("nodes", "4", "clusters", "2", "faults", "[]", "start-over", "0s");
+        Map<String, String> settings = Map.of("nodes", "4", "clusters", "2", "faults", "[]", "ramp-up", "0s");
         ScenarioRun run = new ScenarioRun(Scenario.read("two-clusters", 1, settings));
         run.runUntilNanos(100_000_000);
         assertThat(run.measures().breaches).isEmpty();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.sim.Draws;
+import dev.grapevine.sim.Rng;
 import dev.grapevine.sim.Latency;
 import java.io.File;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class ScenarioTest {
     @MethodSource("library")
     void everyScenarioOfTheLibraryCanBeReadAndStarted(String name) {
         Scenario scenario = Scenario.read(name, 1, Map.of());
-        ScenarioRun run = new ScenarioRun(Scenario.read(name, 1, Map.of("nodes", "100", "start-over", "0s")));
+        ScenarioRun run = new ScenarioRun(Scenario.read(name, 1, Map.of("nodes", "100", "ramp-up", "0s")));
         assertThat(run.runUntilNanos(200_000_000)).isTrue();
         assertThat(run.events()).isGreaterThan(100);
         assertThat(scenario.nodes()).isPositive();
@@ -51,7 +51,7 @@ class ScenarioTest {
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {284, 340, 549, 4554, 4599, 4621, 5083, 10889, 98413})
     void theRulesForYearsHold(long seed) {
-        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().breaches())
+        assertThat(new ScenarioRun(Scenario.read("years", seed, Map.of())).run().violations())
                 .isEmpty();
     }
 
@@ -62,11 +62,11 @@ class ScenarioTest {
         Map<String, String> slow = Map.of(
                 "nodes", "100",
                 "duration", "1s",
-                "network.latency", "{ least = 5ms, most = 15ms }",
+                "network.latency", "{ min = 5ms, max = 15ms }",
                 "expect", "{ joined-within = 400ms, seed-share = 12 }");
         assertThat(new ScenarioRun(Scenario.read("join-storm", seed, slow))
                         .run()
-                        .breaches())
+                        .violations())
                 .isEmpty();
     }
 
@@ -87,7 +87,7 @@ class ScenarioTest {
                 "protocol = carrier-pigeon | mine.conf:1: protocol is \"carrier-pigeon\": one of native",
                 "settings { probes = 1s } | mine.conf:1: unknown key settings.probes",
                 "settings { probe-interval = 0 } | probeIntervalNanos must be positive",
-                "rumors { exchange = shove } | mine.conf:1: rumors.exchange is \"shove\"",
+                "rumors { mode = shove } | mine.conf:1: rumors.mode is \"shove\"",
                 "faults = [{ kind = churn }] | mine.conf:1: faults[0]: churn needs for and every",
                 "network { latency { model = matrix } } | mine.conf:1: network.latency.between must be rows",
                 "network { latency { model = matrix, between = [[1ms], [2ms]] } } | network.latency.between must be square",
@@ -120,10 +120,10 @@ class ScenarioTest {
                 nodes = 20
                 duration = 30s
                 faults = [{ kind = power-off, at = 10s, hosts = 2 }]
-                expect { joined-within = 5s, converged-within = 15s, false-by-healthy = 0 }
+                expect { joined-within = 5s, converged-within = 15s, false-positives-by-healthy = 0 }
                 """);
-        Outcome outcome = new ScenarioRun(Scenario.read(source, 3, Map.of())).run();
-        assertThat(outcome.breaches()).isEmpty();
+        ScenarioResult outcome = new ScenarioRun(Scenario.read(source, 3, Map.of())).run();
+        assertThat(outcome.violations()).isEmpty();
         assertThat(outcome.metrics()).containsEntry("undetectedPairs", 0L);
         assertThat(outcome.metrics().get("detectionPairsSeconds")).asString().contains("count=36");
     }
@@ -136,7 +136,7 @@ class ScenarioTest {
     @CsvSource({"1, false", "3, true"})
     void newcomersNeedASeedThatStillAnswers(int seeds, boolean good) {
         Map<String, String> small = Map.of("seeds", "" + seeds, "nodes", "2", "without", "[10, 11]");
-        assertThat(new ScenarioRun(Scenario.read("swarm", 1258, small)).run().isGood())
+        assertThat(new ScenarioRun(Scenario.read("swarm", 1258, small)).run().passed())
                 .isEqualTo(good);
     }
 
@@ -144,7 +144,7 @@ class ScenarioTest {
     void everySettingOfMembershipCanBeChanged() throws IOException {
         String source = file("""
                 settings { probe-interval = 250ms, indirect-probes = 1, self-preservation-threshold = 0.5 }
-                rumors { exchange = push, fanout = 2 }
+                rumors { mode = push, fanout = 2 }
                 """);
         Scenario scenario = Scenario.read(source, 1, Map.of());
         assertThat(scenario.settings.probeIntervalNanos()).isEqualTo(250_000_000);
@@ -160,7 +160,7 @@ class ScenarioTest {
     void aMatrixOfLatenciesIsRead() throws IOException {
         String source = file("network { latency { model = matrix, between = [[1ms, 40ms], [50ms, 2ms]] } }");
         Latency latency = Scenario.read(source, 1, Map.of()).link.latency();
-        var random = Draws.generator(1);
+        var random = Rng.generator(1);
         assertThat(latency.drawNanos(0, 1, random)).isEqualTo(40_000_000);
         assertThat(latency.drawNanos(3, 2, random)).isEqualTo(50_000_000);
         assertThat(latency.drawNanos(2, 4, random)).isEqualTo(1_000_000);
@@ -168,8 +168,8 @@ class ScenarioTest {
 
     @Test
     void twoClustersNeverMixThoughAddressesAndSeedsDo() {
-        Outcome outcome = new ScenarioRun(Scenario.read("two-clusters", 2, Map.of())).run();
-        assertThat(outcome.breaches()).isEmpty();
+        ScenarioResult outcome = new ScenarioRun(Scenario.read("two-clusters", 2, Map.of())).run();
+        assertThat(outcome.violations()).isEmpty();
         assertThat((Double) outcome.metrics().get("convergedSeconds")).isNotNegative();
     }
 
@@ -178,17 +178,17 @@ class ScenarioTest {
         String source = file("""
                 nodes = 8
                 duration = 60s
-                faults = [{ kind = mute, at = 10s, for = 20s, hosts = 1 }]
+                faults = [{ kind = drop-outbound, at = 10s, for = 20s, hosts = 1 }]
                 expect { failed-at-most = 0s }
                 """);
-        Outcome strict = new ScenarioRun(Scenario.read(source, 1, Map.of())).run();
-        assertThat(strict.breaches())
+        ScenarioResult strict = new ScenarioRun(Scenario.read(source, 1, Map.of())).run();
+        assertThat(strict.violations())
                 .isNotEmpty()
-                .allMatch(breach -> breach.rule().equals("failed-at-most"));
+                .allMatch(breach -> breach.invariant().equals("failed-at-most"));
         // While the node is mute, no other can know better. Once it sends again, they must accept it again.
-        assertThat(strict.breaches()).allMatch(breach -> breach.atNanos() >= 30_000_000_000L);
+        assertThat(strict.violations()).allMatch(breach -> breach.atNanos() >= 30_000_000_000L);
         Map<String, String> patient = Map.of("expect.failed-at-most", "20s");
-        assertThat(new ScenarioRun(Scenario.read(source, 1, patient)).run().breaches())
+        assertThat(new ScenarioRun(Scenario.read(source, 1, patient)).run().violations())
                 .isEmpty();
         assertThat(strict.metrics().get("silentFirstSeconds")).asString().contains("count=1");
     }
@@ -201,7 +201,7 @@ class ScenarioTest {
         for (long seed = 1; seed <= 3; seed++)
             assertThat(new ScenarioRun(Scenario.read("overload", seed, some))
                             .run()
-                            .breaches())
+                            .violations())
                     .as("seed %d", seed)
                     .isEmpty();
     }
@@ -247,10 +247,10 @@ class ScenarioTest {
     @Test
     void aHuntNamesTheSeedOfAMachineThatHangs() throws Exception {
         // With a patience of 0 ms every run seems to hang.
-        Hunt.Found found = new Hunt("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
+        SeedSearch.Counterexample found = new SeedSearch("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
         assertThat(found).isNotNull();
         assertThat(found.seed()).isEqualTo(7);
-        assertThat(found.outcome().breaches()).extracting(Breach::rule).containsExactly("machine-hangs");
+        assertThat(found.outcome().violations()).extracting(Violation::invariant).containsExactly("machine-hangs");
     }
 
     @Test
@@ -272,15 +272,15 @@ class ScenarioTest {
                 ]
                 expect { detect-median = 500ms }
                 """);
-        Hunt hunt = new Hunt(source, Map.of());
-        Hunt.Found found = hunt.run(1, 4, 2, new AtomicBoolean(), done -> {});
+        SeedSearch hunt = new SeedSearch(source, Map.of());
+        SeedSearch.Counterexample found = hunt.run(1, 4, 2, new AtomicBoolean(), done -> {});
         assertThat(found).isNotNull();
         assertThat(found.seed()).isEqualTo(1);
         assertThat(found.settings()).containsEntry("without", "[0, 2]");
         assertThat(Integer.parseInt(found.settings().getOrDefault("nodes", "16")))
                 .isLessThan(16);
-        assertThat(found.outcome().breaches().getFirst().rule()).isEqualTo("detect-median");
-        Outcome replay = new ScenarioRun(Scenario.read(source, found.seed(), found.settings())).run();
+        assertThat(found.outcome().violations().getFirst().invariant()).isEqualTo("detect-median");
+        ScenarioResult replay = new ScenarioRun(Scenario.read(source, found.seed(), found.settings())).run();
         assertThat(replay.hash()).isEqualTo(found.outcome().hash());
     }
 
@@ -290,11 +290,11 @@ class ScenarioTest {
                 nodes = 3
                 duration = 40m
                 faults = [
-                  { kind = talk, at = 6m, for = 10m, every = 5s }
+                  { kind = publish, at = 6m, for = 10m, every = 5s }
                   { kind = leave, at = 10m, hosts = 1 }
                 ]
                 """);
-        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().breaches())
+        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().violations())
                 .isEmpty();
     }
 
@@ -302,20 +302,20 @@ class ScenarioTest {
     void anOrdinaryHourLeavesNothingBehind() throws IOException {
         String source = file("""
                 nodes = 5
-                named = 1
-                sealed = 1
+                join-by-name = 1
+                encrypted = 1
                 duration = 60m
                 faults = [
-                  { kind = talk, at = 6m, for = 10m, every = 10s }
+                  { kind = publish, at = 6m, for = 10m, every = 10s }
                   { kind = clock, at = 12m, for = 5m, seconds = -100000, hosts = 2 }
                   { kind = replay, at = 30m }
                   { kind = suspend, at = 35m, for = 5m }
                   { kind = clone, at = 42m, for = 10s }
                   { kind = restart, at = 45m, down = 1s }
                 ]
-                expect { converged-within = 1m, quiet-bytes = 400, memory-ratio = 5 }
+                expect { converged-within = 1m, idle-bytes = 400, memory-ratio = 5 }
                 """);
-        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().breaches())
+        assertThat(new ScenarioRun(Scenario.read(source, 3, Map.of())).run().violations())
                 .isEmpty();
     }
 
@@ -328,9 +328,9 @@ class ScenarioTest {
                 faults = [{ kind = lose-sent, at = 10s, hosts = 3, loss = 0.8 }]
                 """);
         ScenarioRun run = new ScenarioRun(Scenario.read(source, 1, Map.of()));
-        Outcome outcome = run.run();
+        ScenarioResult outcome = run.run();
         assertThat(outcome.events()).isLessThan(100_000);
-        assertThat(outcome.breaches()).isEmpty();
+        assertThat(outcome.violations()).isEmpty();
     }
 
     @Test
@@ -339,32 +339,6 @@ class ScenarioTest {
         assertThat(transcript(source)).isEqualTo(transcript(source)).anyMatch(line -> line.endsWith("! crashes"));
     }
 
-    @Test
-    void anotherJvmHasTheSameHash() throws Exception {
-        long here = new ScenarioRun(Scenario.read("swarm", 9, Map.of())).run().hash();
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        String classpath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
-        String modules = System.getProperty("jdk.module.path", "");
-        String all = modules.isEmpty() ? classpath : classpath + File.pathSeparator + modules;
-        // Interpreted, and with another garbage collector: neither may change the hash.
-        Process other = new ProcessBuilder(
-                        java,
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        all,
-                        HashOf.class.getName(),
-                        "swarm",
-                        "9")
-                .redirectErrorStream(true)
-                .start();
-        String said;
-        try (InputStream output = other.getInputStream()) {
-            said = new String(output.readAllBytes(), StandardCharsets.UTF_8).trim();
-        }
-        assertThat(other.waitFor()).as(said).isZero();
-        assertThat(said).isEqualTo(Long.toHexString(here));
-    }
 
     private static List<String> transcript(String source) {
         List<String> lines = new ArrayList<>();

@@ -1,9 +1,0 @@
-package dev.grapevine.sim.epidemic;
-
-/** The order of contacts within one tick, when a node calls several peers. Irrelevant for a fanout of one. */
-public enum Contacts {
-    /** Each contact ends before the next begins, so the second peer receives what the first one sent. */
-    ONE_BY_ONE,
-    /** All contacts start with what the caller knew at its tick, as when a node sends all its digests at once. */
-    AT_ONCE
-}

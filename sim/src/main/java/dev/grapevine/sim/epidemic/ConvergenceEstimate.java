@@ -1,0 +1,49 @@
+package dev.grapevine.sim.epidemic;
+
+/**
+ * Predicts how many periods a cluster needs, as a reference for measurements. It uses the model that real timers
+ * follow: each node calls once a period at its own random phase, and a contact takes no time. Seeded Monte Carlo over
+ * exact dynamics; about 0.1 s for 100 nodes and 1000 runs.
+ *
+ * @param mean          mean periods from the moment one node knows until all do
+ * @param sd            standard deviation of one run, periods
+ * @param runs          how many runs the two figures come from
+ */
+public record ConvergenceEstimate(double mean, double sd, int runs) {
+    /**
+     * Runs the model.
+     *
+     * @param nodes       1 to 10⁹, in practice up to some thousands
+     * @param exchange    the direction in which a contact carries the update
+     * @param fanout      distinct peers called each period, 1 to {@code nodes - 1} (ignored for a single node)
+     * @param contacts    whether an update from the first of these peers can reach the second within the same tick
+     * @param pushSuccess probability that a push arrives, {@code (0, 1]}
+     * @param pullSuccess probability that a request and its answer both arrive, {@code (0, 1]}
+     * @param runs        at least 2
+     * @param seed        same seed, same figures
+     * @throws IllegalArgumentException outside these ranges
+     */
+    public static ConvergenceEstimate estimate(
+            int nodes,
+            Exchange exchange,
+            int fanout,
+            ContactOrder contacts,
+            double pushSuccess,
+            double pullSuccess,
+            int runs,
+            long seed) {
+        if (runs < 2) throw new IllegalArgumentException("at least 2 runs, not " + runs);
+        LinkReliability link = new LinkReliability(pushSuccess, pullSuccess, 1);
+        Epidemic epidemic = new Epidemic(nodes, nodes, exchange, fanout, Clock.PERIODIC, link);
+        double sum = 0;
+        double squares = 0;
+        for (int run = 0; run < runs; run++) {
+            double periods =
+                    PeriodicRun.run(epidemic, contacts, seed, run, null).rounds();
+            sum += periods;
+            squares += periods * periods;
+        }
+        double mean = sum / runs;
+        return new ConvergenceEstimate(mean, Math.sqrt(Math.max(0, (squares - sum * mean) / (runs - 1))), runs);
+    }
+}

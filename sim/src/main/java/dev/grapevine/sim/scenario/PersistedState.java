@@ -1,0 +1,31 @@
+package dev.grapevine.sim.scenario;
+
+import dev.grapevine.sim.Disk;
+import dev.grapevine.state.StateCommand;
+import dev.grapevine.state.StateEvent;
+import dev.grapevine.state.StorageRecord;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/** Stores replicated state on a host's disk, and restores it when the host starts again. */
+final class PersistedState {
+    private static final String ITEM = "state ";
+
+    private PersistedState() {}
+
+    static void keep(StateEvent.Persist kept, Disk disk) {
+        for (StorageRecord each : kept.items()) {
+            String name = ITEM + HexFormat.of().formatHex(each.key());
+            if (each.value() == null) disk.delete(name);
+            else disk.write(name, each);
+        }
+    }
+
+    /** The first input of a restarted node. */
+    static StateCommand.Restore restore(Disk disk) {
+        List<StorageRecord> items = new ArrayList<>();
+        for (Object file : disk.files().values()) if (file instanceof StorageRecord item) items.add(item);
+        return new StateCommand.Restore(items, true, false);
+    }
+}
