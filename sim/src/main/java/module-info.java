@@ -11,7 +11,6 @@ module dev.grapevine.sim {
 
     exports dev.grapevine.sim;
     exports dev.grapevine.sim.epidemic;
-    
     exports dev.grapevine.sim.replay to
             dev.grapevine.cli;
     exports dev.grapevine.sim.scenario to

@@ -1,9 +1,9 @@
 package dev.grapevine.bench;
 
+import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Exchange;
 import dev.grapevine.sim.epidemic.Experiment;
-import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Summary;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -13,4 +13,5 @@ import java.util.random.RandomGenerator.SplittableGenerator;
  * @param random the machine's own random numbers; fresh at every start
  * @param disk the data that an earlier machine on this host left; empty at first and after a restart without disk
  */
-public record BootContext(int host, Address address, int boots, long epochMillis, SplittableGenerator random, Disk disk) {}
+public record BootContext(
+        int host, Address address, int boots, long epochMillis, SplittableGenerator random, Disk disk) {}

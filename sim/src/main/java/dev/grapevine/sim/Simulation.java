@@ -129,7 +129,11 @@ public final class Simulation {
     public CommandResult command(Host host, Command command) {
         CommandResult reply = new CommandResult();
         agenda.add(
-                nowNanos, EventQueue.COMMAND, host.index, host.epoch, new MachineDriver.Asked(nextCommand++, command, reply));
+                nowNanos,
+                EventQueue.COMMAND,
+                host.index,
+                host.epoch,
+                new MachineDriver.Asked(nextCommand++, command, reply));
         return reply;
     }
 

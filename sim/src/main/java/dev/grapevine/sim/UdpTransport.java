@@ -91,8 +91,7 @@ final class UdpTransport {
             simulation.dropped(from, to, size, DropReason.LOSS);
         } else {
             deliverLater(link, from, receiver, to, bytes, departs);
-            if (Rng.happens(link.duplicate(), from.linkRandom))
-                deliverLater(link, from, receiver, to, bytes, departs);
+            if (Rng.happens(link.duplicate(), from.linkRandom)) deliverLater(link, from, receiver, to, bytes, departs);
         }
     }
 

@@ -3,10 +3,10 @@ package dev.grapevine.testkit;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Link;
 import dev.grapevine.sim.Observer;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -291,7 +291,9 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Drops all traffic from one node to another, but not in the other direction. */
     public Fault oneWay(int from, int to) {
-        return cut("one way: nothing from " + names(from) + " to " + names(to), new Partition.OneWay(bits(from), bits(to)));
+        return cut(
+                "one way: nothing from " + names(from) + " to " + names(to),
+                new Partition.OneWay(bits(from), bits(to)));
     }
 
     private static BitSet bits(int... indexes) {

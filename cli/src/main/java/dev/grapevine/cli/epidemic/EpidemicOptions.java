@@ -2,12 +2,12 @@ package dev.grapevine.cli.epidemic;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.sim.epidemic.Clock;
+import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Exchange;
 import dev.grapevine.sim.epidemic.Experiment;
 import dev.grapevine.sim.epidemic.LinkReliability;
 import dev.grapevine.sim.epidemic.StopRule;
-import dev.grapevine.sim.epidemic.Dissemination;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;

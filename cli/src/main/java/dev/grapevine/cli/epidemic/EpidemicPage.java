@@ -59,7 +59,8 @@ final class EpidemicPage {
 
     private static List<List<String>> rows(EpidemicResult result) {
         List<Metric> measures = new ArrayList<>(List.of(Metric.ROUNDS, Metric.T_AVE, Metric.PAYLOADS_PER_NODE));
-        if (result.experiment().spread() instanceof Dissemination.AntiEntropy) measures.add(Metric.PAYLOADS_PER_DELIVERY);
+        if (result.experiment().spread() instanceof Dissemination.AntiEntropy)
+            measures.add(Metric.PAYLOADS_PER_DELIVERY);
         else measures.addAll(List.of(Metric.RESIDUE, Metric.REACHED, Metric.COMPLETE));
         return measures.stream().map(measure -> row(result, measure)).toList();
     }

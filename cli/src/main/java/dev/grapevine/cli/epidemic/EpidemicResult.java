@@ -1,9 +1,9 @@
 package dev.grapevine.cli.epidemic;
 
 import dev.grapevine.cli.output.Numbers;
+import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Epidemic;
 import dev.grapevine.sim.epidemic.Experiment;
-import dev.grapevine.sim.epidemic.Dissemination;
 import dev.grapevine.sim.epidemic.Summary;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +59,8 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
     String title() {
         String rule = switch (experiment.spread()) {
             case Dissemination.AntiEntropy() -> epidemic().exchange().label();
-            case Dissemination.RumorMongering(var rumor) -> epidemic().exchange().label() + " rumor mongering, " + rumor.label();
+            case Dissemination.RumorMongering(var rumor) ->
+                epidemic().exchange().label() + " rumor mongering, " + rumor.label();
             case Dissemination.InfectAndDie() -> "infect and die";
             case Dissemination.Retransmit(int multiplier) -> "memberlist's rule, multiplier " + multiplier;
             case Dissemination.Flooding(int degree) -> "flooding, random regular graph of degree " + degree;

@@ -7,9 +7,9 @@ import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.Seeds;
-import dev.grapevine.sim.scenario.Violation;
-import dev.grapevine.sim.scenario.SeedSearch;
 import dev.grapevine.sim.scenario.ScenarioException;
+import dev.grapevine.sim.scenario.SeedSearch;
+import dev.grapevine.sim.scenario.Violation;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
@@ -75,8 +75,9 @@ public final class HuntCommand implements Callable<Integer> {
                 return output.show(new Result(done.get(), seconds, whole, null, null, null), page, whole);
             }
             page.text("Seed " + found.seed() + " breaks a rule; made small in " + found.attempts() + " runs:");
-            List<String> breaches =
-                    found.outcome().violations().stream().map(Violation::toString).toList();
+            List<String> breaches = found.outcome().violations().stream()
+                    .map(Violation::toString)
+                    .toList();
             breaches.forEach(breach -> page.outcome(false, "BROKEN " + breach));
             String replay = ScenarioOptions.replay(options.scenario, found.seed(), found.settings());
             Result result = new Result(done.get(), seconds, whole, found.seed(), breaches, replay);
@@ -84,7 +85,8 @@ public final class HuntCommand implements Callable<Integer> {
         }
     }
 
-    private SeedSearch.@Nullable Counterexample hunt(AtomicBoolean stop, LongConsumer done) throws InterruptedException {
+    private SeedSearch.@Nullable Counterexample hunt(AtomicBoolean stop, LongConsumer done)
+            throws InterruptedException {
         SeedSearch hunt = new SeedSearch(options.scenario, options.settings());
         if (engines.spark == null) return hunt.run(first, seeds, engines.threads, stop, done);
         try (Engine engine = engines.open(output)) {

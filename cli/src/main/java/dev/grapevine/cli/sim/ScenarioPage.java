@@ -2,10 +2,10 @@ package dev.grapevine.cli.sim;
 
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Page;
-import dev.grapevine.sim.scenario.Timeline;
+import dev.grapevine.sim.scenario.PropagationTrace;
 import dev.grapevine.sim.scenario.Scenario;
 import dev.grapevine.sim.scenario.ScenarioRun;
-import dev.grapevine.sim.scenario.PropagationTrace;
+import dev.grapevine.sim.scenario.Timeline;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

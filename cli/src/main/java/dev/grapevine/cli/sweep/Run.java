@@ -1,7 +1,7 @@
 package dev.grapevine.cli.sweep;
 
-import dev.grapevine.sim.scenario.ScenarioResult;
 import dev.grapevine.sim.scenario.Scenario;
+import dev.grapevine.sim.scenario.ScenarioResult;
 import dev.grapevine.sim.scenario.ScenarioRun;
 import java.io.Serializable;
 import java.util.ArrayList;

@@ -205,7 +205,9 @@ class RecordAndReplayTest {
         Segments.pretendFirstInput(file, 1_000);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
-        assertThat(replay.incompleteReason()).contains("the beginning was overwritten").contains("0 to 999");
+        assertThat(replay.incompleteReason())
+                .contains("the beginning was overwritten")
+                .contains("0 to 999");
         assertItStillSaysWhyNode2WasFoundDead(copy);
     }
 

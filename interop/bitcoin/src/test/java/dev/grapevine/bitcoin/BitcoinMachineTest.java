@@ -12,10 +12,10 @@ import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
-import dev.grapevine.sim.Partition;
+import dev.grapevine.sim.CommandResult;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.CommandResult;
+import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -375,7 +375,7 @@ class BitcoinMachineTest {
                 .hasSize(1);
         assertThat(events(BitcoinEvent.Rejected.class))
                 .singleElement()
-                .matches(event -> event.reason().contains("disconnected after receiving event"));
+                .matches(event -> event.reason().contains("disconnected after receiving it"));
         assertThat(source.isOpen).isTrue(); // one rejection proves nothing
 
         sim.command(sim.hosts().get(1), ScriptedPeer.send(new Message.TransactionData(good)));

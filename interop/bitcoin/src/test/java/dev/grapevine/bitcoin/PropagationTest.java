@@ -8,7 +8,6 @@ import dev.grapevine.bitcoin.wire.Network;
 import dev.grapevine.bitcoin.wire.Transaction;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Effect;
-import dev.grapevine.core.Guarantee;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Latency;
 import dev.grapevine.sim.Link;

@@ -76,7 +76,12 @@ final class BlockRounds {
 
     /** {@code sparseBelow}: below this share of informed peers, successful pulls are drawn by number; 0 for never. */
     static RunResult run(
-            Epidemic epidemic, long seed, int run, WorkerPool workers, double sparseBelow, Experiment.Progress progress) {
+            Epidemic epidemic,
+            long seed,
+            int run,
+            WorkerPool workers,
+            double sparseBelow,
+            Experiment.Progress progress) {
         return new BlockRounds(epidemic, seed, run, workers, sparseBelow).run(progress);
     }
 

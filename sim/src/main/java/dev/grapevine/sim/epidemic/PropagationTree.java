@@ -17,7 +17,8 @@ public final class PropagationTree {
      * @param maxNodes 1 to 10⁵
      */
     public static PropagationTree of(Epidemic epidemic, int maxNodes, long seed) {
-        if (maxNodes < 1 || maxNodes > 100_000) throw new IllegalArgumentException("most is " + maxNodes + ": 1 to 100000");
+        if (maxNodes < 1 || maxNodes > 100_000)
+            throw new IllegalArgumentException("most is " + maxNodes + ": 1 to 100000");
         int size = Math.min(epidemic.nodes(), maxNodes);
         int fanout = Math.clamp(epidemic.fanout(), 1, Math.max(1, size - 1));
         Epidemic small = new Epidemic(size, size, epidemic.exchange(), fanout, epidemic.clock(), epidemic.link());

@@ -74,7 +74,8 @@ public record Summary(
         return new Summary(
                 outcomes.size(),
                 statistic(outcomes.stream().mapToDouble(RunResult::rounds).toArray()),
-                statistic(outcomes.stream().mapToDouble(RunResult::meanReception).toArray()),
+                statistic(
+                        outcomes.stream().mapToDouble(RunResult::meanReception).toArray()),
                 statistic(outcomes.stream()
                         .mapToDouble(o -> o.payloads() / (double) live)
                         .toArray()),

@@ -132,8 +132,9 @@ public final class Theory {
      * @return empty where there is no such curve
      */
     public static double[] curve(Epidemic epidemic, Dissemination spread, int points) {
-        if (!(spread instanceof Dissemination.AntiEntropy) || epidemic.clock() == Clock.PERIODIC || epidemic.nodes() < 2)
-            return new double[0];
+        if (!(spread instanceof Dissemination.AntiEntropy)
+                || epidemic.clock() == Clock.PERIODIC
+                || epidemic.nodes() < 2) return new double[0];
         double push = epidemic.exchange().pushes() ? epidemic.link().push() : 0;
         double pull = epidemic.exchange().pulls() ? epidemic.link().pull() : 0;
         double calls = epidemic.fanout();

@@ -281,7 +281,8 @@ public final class ClusterReplay {
         List<RumorTrace> ordered = new ArrayList<>(routes.values());
         for (RumorTrace route : ordered)
             route.deliveries().sort(Comparator.comparingLong(Delivery::atNanos).thenComparingInt(Delivery::hops));
-        ordered.sort(Comparator.comparingLong(route -> route.deliveries().getFirst().atNanos()));
+        ordered.sort(
+                Comparator.comparingLong(route -> route.deliveries().getFirst().atNanos()));
         return ordered;
     }
 

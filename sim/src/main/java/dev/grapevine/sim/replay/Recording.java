@@ -147,8 +147,8 @@ public final class Recording {
                 }
                 case Entry.End(long inputs) -> {
                     if (inputs != nextInputIndex)
-                        throw new RecordingException(
-                                segmentName + ": " + inputs + " inputs were recorded, and " + nextInputIndex + " are here");
+                        throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, and "
+                                + nextInputIndex + " are here");
                     closedCleanly = true;
                 }
                 case Entry.Header again -> throw new RecordingException(segmentName + ": a header within a segment");
@@ -205,8 +205,8 @@ public final class Recording {
             if (next.recording() != header.recording())
                 throw new RecordingException(segmentName + " belongs to another recording");
             if (next.firstInput() != nextInputIndex)
-                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", and " + nextInputIndex
-                        + " should follow: a file is missing");
+                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", and "
+                        + nextInputIndex + " should follow: a file is missing");
         }
         return null;
     }

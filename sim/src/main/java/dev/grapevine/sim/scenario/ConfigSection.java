@@ -1,18 +1,16 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.core.GoDuration;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import dev.grapevine.core.GoDuration;
 import dev.grapevine.sim.Rng;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +69,9 @@ final class ConfigSection {
 
     long nanos(String key, long byDefault) {
         ConfigValue value = value(key);
-        return value == null ? byDefault : (long) drawn(key, value, 0, 1e18, ConfigSection::nanos, ", such as 250ms or 10s");
+        return value == null
+                ? byDefault
+                : (long) drawn(key, value, 0, 1e18, ConfigSection::nanos, ", such as 250ms or 10s");
     }
 
     /** A number of hosts, or a share of them as in {@code "1%"} (at least one). */

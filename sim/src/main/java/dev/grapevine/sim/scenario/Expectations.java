@@ -15,7 +15,13 @@ record Expectations(Map<String, Double> limits, boolean exactlyFaulty) {
             "state-converged-within",
             "state-stale-at-most");
     private static final List<String> NUMBERS = List.of(
-            "false-positives-by-healthy", "false-positives", "max-packet", "seed-share", "idle-bytes", "memory-ratio", "growth");
+            "false-positives-by-healthy",
+            "false-positives",
+            "max-packet",
+            "seed-share",
+            "idle-bytes",
+            "memory-ratio",
+            "growth");
 
     static Expectations read(ConfigSection section) {
         Map<String, Double> limits = new HashMap<>(); // looked up, never iterated

@@ -3,13 +3,13 @@ package dev.grapevine.sim.scenario;
 import dev.grapevine.core.Address;
 import dev.grapevine.core.Guarantee;
 import dev.grapevine.rumor.PublishRumor;
-import dev.grapevine.sim.Partition;
 import dev.grapevine.sim.Disk;
-import dev.grapevine.sim.Rng;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Loss;
-import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.PacketCapture;
+import dev.grapevine.sim.Partition;
+import dev.grapevine.sim.Rng;
+import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
 import java.nio.ByteBuffer;
@@ -40,8 +40,7 @@ final class FaultInjector {
     }
 
     void arrange(Fault fault, int number) {
-        RandomGenerator random = Rng.generator(
-                sim.seed() * 31 + number * 0x9E37_79B9L + SeedSalts.of(fault.kind()));
+        RandomGenerator random = Rng.generator(sim.seed() * 31 + number * 0x9E37_79B9L + SeedSalts.of(fault.kind()));
         sim.at(fault.atNanos(), () -> begin(fault, random));
     }
 
@@ -312,10 +311,13 @@ final class FaultInjector {
             default ->
                 fault.flag()
                         ? oneWay(chosen, all)
-                        : chosen.cardinality() == all ? Partition.split(all, (int) fault.amount()) : Partition.isolate(chosen);
+                        : chosen.cardinality() == all
+                                ? Partition.split(all, (int) fault.amount())
+                                : Partition.isolate(chosen);
         };
-        Partition inForce =
-                fault.onNanos() > 0 ? new Partition.FlipFlop(cut, sim.nowNanos(), fault.onNanos(), fault.offNanos()) : cut;
+        Partition inForce = fault.onNanos() > 0
+                ? new Partition.FlipFlop(cut, sim.nowNanos(), fault.onNanos(), fault.offNanos())
+                : cut;
         sim.network().partition(inForce, fault.kind().equals("block-udp") ? Partition.Scope.UDP : Partition.Scope.ALL);
         if (fault.forNanos() > 0) after(fault.forNanos(), () -> sim.network().heal(inForce));
     }

@@ -1,8 +1,8 @@
 package dev.grapevine.sim.scenario;
 
-import dev.grapevine.wire.Envelope;
-import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.core.Effects;
+import dev.grapevine.stack.NodeSettings;
+import dev.grapevine.wire.Envelope;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;

@@ -5,8 +5,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Status;
 import dev.grapevine.sim.Host;
 import dev.grapevine.sim.Observer;
-import dev.grapevine.sim.Simulation;
 import dev.grapevine.sim.PacketCapture;
+import dev.grapevine.sim.Simulation;
 import dev.grapevine.swim.MemberCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -251,7 +251,8 @@ public final class ScenarioRun {
      * cluster that have not left, as an operator would list them.
      */
     void join(Host host) {
-        if (scenario.parts.persistState() && host.boots() > 1) sim.command(host, PersistedState.restore(sim.backup(host)));
+        if (scenario.parts.persistState() && host.boots() > 1)
+            sim.command(host, PersistedState.restore(sim.backup(host)));
         if (scenario.named) {
             sim.command(host, new MemberCommand.Join(List.of(NAME)));
             return;

@@ -125,8 +125,10 @@ public final class SeedSearch {
             if (!isStillBroken(rule, seed, small, "nodes", Integer.toString(nodes), stop)) break;
         }
         ScenarioResult outcome = outcome(seed, small);
-        long lastNanos =
-                outcome.violations().stream().mapToLong(Violation::atNanos).min().orElse(whole.durationNanos());
+        long lastNanos = outcome.violations().stream()
+                .mapToLong(Violation::atNanos)
+                .min()
+                .orElse(whole.durationNanos());
         long seconds = lastNanos / SECOND + 1;
         if (seconds * SECOND < whole.durationNanos()) {
             attempts++;
@@ -181,6 +183,7 @@ public final class SeedSearch {
 
     private ScenarioResult failed(long seed, Map<String, String> with, Violation breach, long events) {
         Scenario scenario = Scenario.read(source, seed, with);
-        return new ScenarioResult(scenario.name, seed, scenario.nodes, breach.atNanos(), events, 0, Map.of(), List.of(breach));
+        return new ScenarioResult(
+                scenario.name, seed, scenario.nodes, breach.atNanos(), events, 0, Map.of(), List.of(breach));
     }
 }

@@ -83,7 +83,8 @@ public final class Timeline implements Observer {
         for (Host host : sim.hosts()) if (host.isUp()) running++;
         return reached == null
                 ? null
-                : new PropagationTrace(reached.title(), Math.max(running, reached.tree().node().length), reached.tree());
+                : new PropagationTrace(
+                        reached.title(), Math.max(running, reached.tree().node().length), reached.tree());
     }
 
     void crashed(Host host) {

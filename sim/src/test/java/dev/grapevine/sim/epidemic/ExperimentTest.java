@@ -12,7 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ExperimentTest {
     private static Summary run(Epidemic epidemic, int runs, int threads) {
-        return new Experiment(epidemic, new Dissemination.AntiEntropy(), runs, 7, threads).run(Experiment.Progress.NONE);
+        return new Experiment(epidemic, new Dissemination.AntiEntropy(), runs, 7, threads)
+                .run(Experiment.Progress.NONE);
     }
 
     @ParameterizedTest
@@ -108,7 +109,8 @@ class ExperimentTest {
     void aFloodReachesWithinItsComponentOnly(int degree, double crashed) {
         int live = (int) (2000 * (1 - crashed));
         Epidemic epidemic = Epidemic.of(2000, Exchange.PUSH, 1).withLive(live);
-        Summary summary = new Experiment(epidemic, new Dissemination.Flooding(degree), 10, 1, 2).run(Experiment.Progress.NONE);
+        Summary summary =
+                new Experiment(epidemic, new Dissemination.Flooding(degree), 10, 1, 2).run(Experiment.Progress.NONE);
         if (crashed == 0) assertThat(summary.residue().mean()).isZero();
         if (crashed == 0.9) assertThat(summary.residue().mean()).isGreaterThan(0.8);
     }

@@ -19,29 +19,33 @@ class PeriodOracleTest {
         "1000, push-pull, 3, 2.05"
     })
     void meansAgreeWithAnIndependentMonteCarlo(int nodes, String exchange, int fanout, double expected) {
-        ConvergenceEstimate oracle =
-                ConvergenceEstimate.estimate(nodes, Exchange.of(exchange), fanout, ContactOrder.SEQUENTIAL, 1, 1, 1500, 11);
+        ConvergenceEstimate oracle = ConvergenceEstimate.estimate(
+                nodes, Exchange.of(exchange), fanout, ContactOrder.SEQUENTIAL, 1, 1, 1500, 11);
         double tolerance = 4 * oracle.sd() / Math.sqrt(oracle.runs()) + 0.02;
         assertThat(oracle.mean()).isBetween(expected - tolerance, expected + tolerance);
     }
 
     @Test
     void callingPeersAtOnceIsSlowerThanOneAfterTheOther() {
-        ConvergenceEstimate atOnce = ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.CONCURRENT, 1, 1, 500, 3);
-        ConvergenceEstimate inTurn = ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.SEQUENTIAL, 1, 1, 500, 3);
+        ConvergenceEstimate atOnce =
+                ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.CONCURRENT, 1, 1, 500, 3);
+        ConvergenceEstimate inTurn =
+                ConvergenceEstimate.estimate(100, Exchange.PUSH_PULL, 3, ContactOrder.SEQUENTIAL, 1, 1, 500, 3);
         assertThat(atOnce.mean()).isGreaterThan(inTurn.mean() + 0.3);
     }
 
     @Test
     void aSingleNodeNeedsNoTime() {
-        ConvergenceEstimate oracle = ConvergenceEstimate.estimate(1, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 1, 1, 2, 1);
+        ConvergenceEstimate oracle =
+                ConvergenceEstimate.estimate(1, Exchange.PUSH, 1, ContactOrder.CONCURRENT, 1, 1, 2, 1);
         assertThat(oracle.mean()).isZero();
         assertThat(oracle.sd()).isZero();
     }
 
     @Test
     void theSameSeedGivesTheSameFigures() {
-        ConvergenceEstimate first = ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5);
+        ConvergenceEstimate first =
+                ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5);
         assertThat(ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 5))
                 .isEqualTo(first);
         assertThat(ConvergenceEstimate.estimate(50, Exchange.PULL, 2, ContactOrder.CONCURRENT, 0.9, 0.8, 20, 6))

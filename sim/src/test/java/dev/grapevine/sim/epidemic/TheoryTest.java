@@ -8,8 +8,9 @@ class TheoryTest {
 
     @Test
     void figuresThatCannotBeComparedHaveAnotherExpectedValue() {
-        var labelled =
-                Theory.references().stream().filter(Theory.Reference::isAdjusted).toList();
+        var labelled = Theory.references().stream()
+                .filter(Theory.Reference::isAdjusted)
+                .toList();
         assertThat(labelled).isNotEmpty().allMatch(r -> r.expected() != r.value());
         assertThat(Theory.references().stream().filter(r -> !r.isAdjusted())).allMatch(r -> r.expected() == r.value());
     }

@@ -5,12 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.core.GossipMode;
 import dev.grapevine.membership.MembershipSettings;
-import dev.grapevine.sim.Rng;
 import dev.grapevine.sim.Latency;
-import java.io.File;
+import dev.grapevine.sim.Rng;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -247,10 +244,13 @@ class ScenarioTest {
     @Test
     void aHuntNamesTheSeedOfAMachineThatHangs() throws Exception {
         // With a patience of 0 ms every run seems to hang.
-        SeedSearch.Counterexample found = new SeedSearch("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
+        SeedSearch.Counterexample found =
+                new SeedSearch("swarm", Map.of(), 0).run(7, 1, 1, new AtomicBoolean(), done -> {});
         assertThat(found).isNotNull();
         assertThat(found.seed()).isEqualTo(7);
-        assertThat(found.outcome().violations()).extracting(Violation::invariant).containsExactly("machine-hangs");
+        assertThat(found.outcome().violations())
+                .extracting(Violation::invariant)
+                .containsExactly("machine-hangs");
     }
 
     @Test
@@ -338,7 +338,6 @@ class ScenarioTest {
         String source = file("nodes = 3\nduration = 3s\nfaults = [{ kind = crash, at = 1s }]");
         assertThat(transcript(source)).isEqualTo(transcript(source)).anyMatch(line -> line.endsWith("! crashes"));
     }
-
 
     private static List<String> transcript(String source) {
         List<String> lines = new ArrayList<>();

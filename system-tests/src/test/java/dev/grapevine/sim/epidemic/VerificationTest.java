@@ -16,7 +16,8 @@ class VerificationTest {
     @Test
     void aWrongFigureIsNoticed() {
         Epidemic epidemic = Epidemic.of(1000, Exchange.PUSH, 1);
-        Summary summary = new Experiment(epidemic, new Dissemination.AntiEntropy(), 400, 1, 1).run(Experiment.Progress.NONE);
+        Summary summary =
+                new Experiment(epidemic, new Dissemination.AntiEntropy(), 400, 1, 1).run(Experiment.Progress.NONE);
         Theory.Reference wrong = new Theory.Reference(
                 "1.3",
                 epidemic,
@@ -30,6 +31,4 @@ class VerificationTest {
                 "");
         assertThat(Verification.check(wrong, summary).passed()).isFalse();
     }
-
-
 }
