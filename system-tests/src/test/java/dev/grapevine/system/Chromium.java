@@ -1,7 +1,6 @@
 package dev.grapevine.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Page;
@@ -31,10 +30,7 @@ public final class Chromium implements AutoCloseable {
                         .map(name -> Path.of(directory, name)))
                 .filter(Files::isExecutable)
                 .findFirst();
-        if (!"true".equals(System.getenv("CI")))
-            assumeThat(executable)
-                    .as("chromium on the PATH; ./verify installs it")
-                    .isPresent();
+        Prerequisites.require(executable.isPresent(), "chromium is not on the PATH; ./verify installs it");
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         try {

@@ -1,7 +1,5 @@
 package dev.grapevine.system;
 
-import static org.assertj.core.api.Assumptions.assumeThat;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -26,7 +24,7 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Creates a bridge without hosts. Skips the test if this machine does not allow it. */
     public TestNetwork() {
-        assumeThat(isPossible()).as("network namespaces are not available").isTrue();
+        Prerequisites.require(isPossible(), "network namespaces are not available");
         int number = ThreadLocalRandom.current().nextInt(1, 200 * 250);
         tag = "gv" + number;
         network = "10." + (number / 250 + 50) + "." + (number % 250 + 1) + ".";
