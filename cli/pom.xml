@@ -118,7 +118,7 @@
                   <!-- Nothing is written outside /data, so the root file system can be read-only. -->
                   <jvmFlag>-XX:-UsePerfData</jvmFlag><jvmFlag>-Djava.io.tmpdir=/data</jvmFlag>
                 </jvmFlags>
-                <environment><GRAPEVINE_DIRECTORY>/data</GRAPEVINE_DIRECTORY><LC_ALL>C.UTF-8</LC_ALL></environment>
+                <environment><GRAPEVINE_DATA_DIRECTORY>/data</GRAPEVINE_DATA_DIRECTORY><LC_ALL>C.UTF-8</LC_ALL></environment>
                 <!-- Jib cannot set a file's owner, so /data is writable through group 0. -->
                 <user>10001:0</user>
                 <volumes><volume>/data</volume></volumes>

@@ -50,9 +50,9 @@ final class NodeStore implements AutoCloseable {
      */
     NodeStore(Path directory, Duration fsyncInterval) {
         log = WriteAheadLog.open(directory, fsyncInterval, recovered);
-        for (Key each : List.of(GENERATION, ADDRESSES)) {
-            byte[] value = recovered.remove(each);
-            if (value != null) metadata.put(each, value);
+        for (Key key : List.of(GENERATION, ADDRESSES)) {
+            byte[] value = recovered.remove(key);
+            if (value != null) metadata.put(key, value);
         }
     }
 

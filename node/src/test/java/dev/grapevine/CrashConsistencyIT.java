@@ -103,10 +103,10 @@ class CrashConsistencyIT {
         int first = 1;
         for (int kill = 1; kill <= kills; kill++) {
             int flushed = first;
-            try (ChildProcess victim = ChildProcess.start(ReplicaWriter.class, directory, 2L * kill, first)) {
+            try (ChildProcess child = ChildProcess.start(ReplicaWriter.class, directory, 2L * kill, first)) {
                 for (int lines = random.nextInt(kill % 10 == 0 ? 300 : 40); lines > 0; lines--)
-                    flushed = Integer.parseInt(victim.line());
-                for (String line : victim.kill(random)) flushed = Integer.parseInt(line);
+                    flushed = Integer.parseInt(child.line());
+                for (String line : child.kill(random)) flushed = Integer.parseInt(line);
             }
             int maxStep = flushed + 1000;
             try (ReplicaWriter recovered = new ReplicaWriter(directory, 2L * kill + 1, maxStep)) {

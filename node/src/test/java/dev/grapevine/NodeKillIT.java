@@ -29,16 +29,16 @@ class NodeKillIT {
         long[] durable =
                 new long[2 + NodeWriter.KEYS]; // lower bounds for the node state entry, the counter, and each map key
         for (int kill = 0; kill <= kills; kill++) { // the last process only reports what it restored
-            try (ChildProcess victim = ChildProcess.start(NodeWriter.class, directory)) {
-                long[] found = numbers(victim.line());
+            try (ChildProcess child = ChildProcess.start(NodeWriter.class, directory)) {
+                long[] found = numbers(child.line());
                 assertThat(found[0]).as("generation").isGreaterThan(generation);
                 generation = found[0];
                 found = Arrays.copyOfRange(found, 1, found.length);
                 check(found, durable);
                 durable = found;
                 if (kill == kills) return;
-                for (int lines = random.nextInt(12); lines > 0; lines--) onFlushed(victim.line(), durable);
-                for (String line : victim.kill(random)) onFlushed(line, durable);
+                for (int lines = random.nextInt(12); lines > 0; lines--) onFlushed(child.line(), durable);
+                for (String line : child.kill(random)) onFlushed(line, durable);
             }
         }
     }

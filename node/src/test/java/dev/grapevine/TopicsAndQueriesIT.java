@@ -70,7 +70,7 @@ class TopicsAndQueriesIT {
             Query.Result all = a.query("who").timeout(TIMEOUT).send().get(90, TimeUnit.SECONDS);
             assertThat(all.responses()).hasSize(2);
             assertThat(a.rtt("a", "b").get(60, TimeUnit.SECONDS)).isLessThan(Duration.ofSeconds(10));
-            assertThatThrownBy(() -> a.rtt("a", "nobody").get(60, TimeUnit.SECONDS))
+            assertThatThrownBy(() -> a.rtt("a", "missing").get(60, TimeUnit.SECONDS))
                     .hasMessageContaining("unknown or failed member: nobody");
         }
     }
@@ -99,8 +99,8 @@ class TopicsAndQueriesIT {
                 Grapevine.Builder builder = Grapevine.builder("n" + i).encryptionKey(new byte[32]);
                 if (i > 0) builder.seeds("localhost:" + nodes.getFirst().port());
                 nodes.add(builder.partialView()
-                        .start(node -> node.topic("news").subscribe(message -> received.add(message.asString()))));
-                if (i == 10) nodes.getFirst().topic("news").publish("hello").get(60, TimeUnit.SECONDS);
+                        .start(node -> node.topic("events").subscribe(message -> received.add(message.asString()))));
+                if (i == 10) nodes.getFirst().topic("events").publish("hello").get(60, TimeUnit.SECONDS);
             }
             for (int i = 0; i < 12; i++)
                 assertThat(received.poll(60, TimeUnit.SECONDS)).isEqualTo("hello");

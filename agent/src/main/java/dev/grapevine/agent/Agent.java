@@ -82,7 +82,8 @@ public final class Agent implements AutoCloseable {
         if (!settings.getString("advertise").isEmpty()) builder.advertise(settings.getString("advertise"));
         if (!settings.getString("key").isEmpty()) builder.encryptionKey(settings.getString("key"));
         if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
-        if (!settings.getString("directory").isEmpty()) builder.dataDirectory(Path.of(settings.getString("directory")));
+        if (!settings.getString("data-directory").isEmpty())
+            builder.dataDirectory(Path.of(settings.getString("data-directory")));
         try {
             return builder.start();
         } catch (UncheckedIOException e) {
@@ -118,7 +119,7 @@ public final class Agent implements AutoCloseable {
             @Nullable InetSocketAddress dnsAddress,
             @Nullable String token)
             throws IOException {
-        String directory = settings.getString("directory");
+        String directory = settings.getString("data-directory");
         if (!directory.isEmpty()) Files.createDirectories(Path.of(directory));
         Catalog catalog =
                 new Catalog(node, settings.getString("datacenter"), settings.getBoolean("keep-health-when-isolated"));

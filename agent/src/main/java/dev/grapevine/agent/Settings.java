@@ -34,7 +34,7 @@ public final class Settings {
             join = []            # seeds: HOST:PORT, or a name that stands for all its addresses
             key = ""             # 32 bytes in Base64, equal on all members: grapevine keygen
             allow-plaintext = false # run without a key on an address other than loopback
-            directory = ""       # data directory; empty to persist nothing
+            data-directory = ""  # empty to persist nothing
             tags {}              # attributes of this member that all others see
             http {
               address = "127.0.0.1:8500" # as Consul's; empty for none

@@ -26,11 +26,11 @@ class LogKillIT {
         int step = 0;
         for (int kill = 0; kill < kills; kill++) {
             int stored = step;
-            try (ChildProcess victim = ChildProcess.start(LogWriter.class, directory, step)) {
+            try (ChildProcess child = ChildProcess.start(LogWriter.class, directory, step)) {
                 // Kill after a random number of flushes rather than after a delay.
                 for (int lines = random.nextInt(kill % 10 == 0 ? 200 : 40); lines > 0; lines--)
-                    stored = Integer.parseInt(victim.line());
-                for (String line : victim.kill(random)) stored = Integer.parseInt(line);
+                    stored = Integer.parseInt(child.line());
+                for (String line : child.kill(random)) stored = Integer.parseInt(line);
             }
             int newest = 0;
             try (StoredMap map = new StoredMap(new DirectoryDisk(directory), 100_000)) {

@@ -168,12 +168,12 @@ class AgentIT {
 
     @Test
     void servicesAndKeysSurviveARestart(@TempDir Path directory) throws Exception {
-        Agent a = start("a", Map.of("directory", directory.toString()));
+        Agent a = start("a", Map.of("data-directory", directory.toString()));
         put(a, "/v1/agent/service/register", "{\"Name\": \"db\", \"Port\": 5432, \"Meta\": {\"k\": \"v\"}}");
         put(a, "/v1/kv/app/color?flags=18446744073709551615", "blue");
         a.close();
         agents.clear();
-        Agent restarted = start("a", Map.of("directory", directory.toString()));
+        Agent restarted = start("a", Map.of("data-directory", directory.toString()));
         assertThat(awaitBody(restarted, "/v1/agent/services", "db"))
                 .contains("5432")
                 .contains("\"v\"");
@@ -188,8 +188,8 @@ class AgentIT {
     @Test
     void aCrashedAgentRestoresOnlyPersistentRegistrations(@TempDir Path directory) throws Exception {
         Agent b = start("b", Map.of());
-        Map<String, Object> settings =
-                Map.of("directory", directory.toString(), "services", List.of(Map.of("Name", "named-by-the-settings")));
+        Map<String, Object> settings = Map.of(
+                "data-directory", directory.toString(), "services", List.of(Map.of("Name", "named-by-the-settings")));
         Agent a = start("a", settings);
         put(a, "/v1/agent/service/register", "{\"Name\": \"job\", \"Check\": {\"TTL\": \"1h\"}}");
         put(a, "/v1/agent/check/pass/service:job", "");
@@ -201,7 +201,7 @@ class AgentIT {
         a.node().kill();
         a.close();
 
-        Agent restarted = start("a", Map.of("directory", directory.toString()));
+        Agent restarted = start("a", Map.of("data-directory", directory.toString()));
         assertThat(get(restarted, "/v1/agent/services").body())
                 .contains("db", "job")
                 .doesNotContain("settings");
@@ -213,7 +213,7 @@ class AgentIT {
         restarted.node().kill();
         restarted.close();
         Files.writeString(directory.resolve("services.json"), "[{\"registr");
-        Agent damaged = start("a", Map.of("directory", directory.toString()));
+        Agent damaged = start("a", Map.of("data-directory", directory.toString()));
         assertThat(get(damaged, "/v1/agent/services").body()).isEqualTo("{}");
         assertThat(directory.resolve("services.damaged")).exists();
         awaitWithout(b, "/v1/catalog/services", "db");

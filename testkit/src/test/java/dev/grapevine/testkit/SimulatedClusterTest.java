@@ -122,8 +122,8 @@ class SimulatedClusterTest {
         assertThat(a.state().nodeState().getString("node-4", "role")).contains("db");
 
         List<String> messages = new ArrayList<>();
-        b.topic("news").subscribe(message -> messages.add(message.asString()));
-        a.topic("news").publish("hello").join();
+        b.topic("events").subscribe(message -> messages.add(message.asString()));
+        a.topic("events").publish("hello").join();
         cluster.eventually("the message arrives", TIMEOUT, () -> messages.equals(List.of("hello")));
 
         for (Grapevine node : cluster.nodes()) node.onQuery(request -> request.respond(node.name()));
