@@ -99,7 +99,7 @@ class GrapevineIT {
                 assertThat(chain.getLast().at()).isBetween(Instant.now().minusSeconds(60), Instant.now());
                 assertThat(node.describe("c")).contains("failed: ", "reported by ", " after ");
             }
-            assertThat(a.why("nobody")).isEmpty();
+            assertThat(a.why("missing")).isEmpty();
         }
     }
 

@@ -71,7 +71,7 @@ class TopicsAndQueriesIT {
             assertThat(all.responses()).hasSize(2);
             assertThat(a.rtt("a", "b").get(60, TimeUnit.SECONDS)).isLessThan(Duration.ofSeconds(10));
             assertThatThrownBy(() -> a.rtt("a", "missing").get(60, TimeUnit.SECONDS))
-                    .hasMessageContaining("unknown or failed member: nobody");
+                    .hasMessageContaining("unknown or failed member: missing");
         }
     }
 
