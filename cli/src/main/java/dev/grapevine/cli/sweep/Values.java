@@ -5,11 +5,11 @@ import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import dev.grapevine.core.GoDuration;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.regex.Matcher;
@@ -18,22 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The values that a sweep gives to one key: a list, or a range that is not written out before it is needed. */
 record Values(String key, int count, IntFunction<String> at) {
-    private static final Pattern NUMBER = Pattern.compile("(-?[0-9]+(?:\\.[0-9]+)?)\\s*(ns|us|ms|s|m|min|h|%)?");
-    private static final Map<String, Long> NANOS = Map.of(
-            "ns",
-            1L,
-            "us",
-            1_000L,
-            "ms",
-            1_000_000L,
-            "s",
-            1_000_000_000L,
-            "m",
-            60_000_000_000L,
-            "min",
-            60_000_000_000L,
-            "h",
-            3_600_000_000_000L);
+    private static final Pattern NUMBER = Pattern.compile("(-?[0-9]+(?:\\.[0-9]+)?)\\s*(%?)");
 
     /** Whether this object is a range, and not a section with further keys. */
     static boolean isRange(ConfigObject object) {
@@ -93,7 +78,7 @@ record Values(String key, int count, IntFunction<String> at) {
             String suffix = unit;
             if (unit.equals("ns"))
                 for (String larger : List.of("us", "ms", "s")) {
-                    BigDecimal scaled = value.divide(BigDecimal.valueOf(NANOS.getOrDefault(larger, 1L)));
+                    BigDecimal scaled = value.divide(BigDecimal.valueOf(GoDuration.parse("1" + larger)));
                     if (scaled.stripTrailingZeros().scale() > 0) break;
                     shown = scaled;
                     suffix = larger;
@@ -121,11 +106,12 @@ record Values(String key, int count, IntFunction<String> at) {
 
     private static @Nullable Number number(String text) {
         Matcher parts = NUMBER.matcher(text);
-        if (!parts.matches()) return null;
-        BigDecimal number = new BigDecimal(parts.group(1));
-        String unit = parts.group(2) == null ? "" : parts.group(2);
-        Long nanos = NANOS.get(unit);
-        return nanos == null ? new Number(number, unit) : new Number(number.multiply(BigDecimal.valueOf(nanos)), "ns");
+        if (parts.matches()) return new Number(new BigDecimal(parts.group(1)), parts.group(2));
+        try {
+            return new Number(BigDecimal.valueOf(GoDuration.parse(text)), "ns");
+        } catch (IllegalArgumentException notADuration) {
+            return null;
+        }
     }
 
     /** A value as it can stand in a scenario; plain if it can. */
