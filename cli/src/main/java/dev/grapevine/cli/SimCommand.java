@@ -1,7 +1,7 @@
 package dev.grapevine.cli;
 
 import dev.grapevine.cli.epidemic.EpidemicCommand;
-import dev.grapevine.cli.sim.HuntCommand;
+import dev.grapevine.cli.sim.FuzzCommand;
 import dev.grapevine.cli.sim.RunCommand;
 import dev.grapevine.cli.sim.SweepCommand;
 import dev.grapevine.cli.sim.TraceCommand;
@@ -11,21 +11,21 @@ import picocli.CommandLine.Command;
 /** The parent of all simulation commands. */
 @Command(
         name = "sim",
-        description = "Simulate clusters and epidemics on virtual time, from a seed.",
+        description = "Simulate clusters and epidemics deterministically, in virtual time.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             RunCommand.class,
-            HuntCommand.class,
+            FuzzCommand.class,
             SweepCommand.class,
             WhatIfCommand.class,
             TraceCommand.class,
             EpidemicCommand.class,
         },
         footer = {
-            "  # One of 100 nodes crashes",
+            "  # Crashes in a cluster of 100 nodes",
             "  grapevine sim run crash-ten --nodes 100 --seed 2",
-            "  # An epidemic among a million nodes, beside theory",
+            "  # An epidemic among a million nodes, compared with theory",
             "  grapevine sim epidemic --nodes 1e6 --report out.html"
         })
 final class SimCommand {}

@@ -33,8 +33,8 @@ class SmokeIT {
             demo --nodes 0                                          | 2 | ^grapevine.*nodes
             keygen                                                  | 0 | ^[A-Za-z0-9+/]{43}=$
             advise --nodes 2000 --loss 1% --pauses 1s --budget 2KB/s | 0 | ^Use the profile lan
-            sim sweep lan --at-most 50                              | 2 | has 51 runs, which would take about
-            sim run crash-ten --nodes 60 --seed 1                   | 0 | ^Everything held
+            sim sweep lan --max-runs 50                             | 2 | has 51 runs, which would take about
+            sim run crash-ten --nodes 60 --seed 1                   | 0 | ^All invariants held
             sim run no-such-scenario                                | 2 | ^grapevine
             agent --print-config --json                             | 0 | "http.address"
             agent --http 0.0.0.0:0                                  | 2 | ^grapevine agent: .*http.token

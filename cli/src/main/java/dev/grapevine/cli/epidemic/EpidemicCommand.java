@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code grapevine sim epidemic}: simulates epidemics on arrays, and shows their figures beside those of theory. */
+/** {@code grapevine sim epidemic}: runs the epidemic engine and compares its statistics with theory. */
 @Command(
         name = "epidemic",
         description = "Simulate epidemics among 1 to 1e9 nodes and compare them with theory.",
@@ -32,17 +32,17 @@ public final class EpidemicCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         long seed = output.seed(1);
         Experiment experiment = output.validated(() -> options.experiment(seed));
-        try (InterruptHandler interruption = new InterruptHandler()) {
-            boolean whole;
+        try (InterruptHandler interrupts = new InterruptHandler()) {
+            boolean finished;
             try (Progress progress = output.progress("runs", experiment.runs())) {
-                int live = experiment.epidemic().live();
-                whole = interruption.run(() -> experiment.run((run, round, informed) -> {
+                int liveNodes = experiment.epidemic().live();
+                finished = interrupts.run(() -> experiment.run((run, round, informed) -> {
                     if (round < 0) progress.step();
-                    else progress.note(String.format(Locale.ROOT, "round %d: %.4f %%", round, 100.0 * informed / live));
+                    else progress.note(String.format(Locale.ROOT, "round %d: %.4f %%", round, 100.0 * informed / liveNodes));
                 }));
             }
-            EpidemicResult result = new EpidemicResult(options, seed, experiment, experiment.summary(), whole);
-            return output.show(result.document(), EpidemicPage.of(result), whole);
+            EpidemicResult result = new EpidemicResult(options, seed, experiment, experiment.summary(), finished);
+            return output.show(result.document(), EpidemicPage.of(result), finished);
         }
     }
 }

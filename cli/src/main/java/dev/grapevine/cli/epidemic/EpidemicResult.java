@@ -8,9 +8,12 @@ import dev.grapevine.sim.epidemic.Summary;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** An experiment and its result. */
-record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment, Summary summary, boolean whole) {
-    /** The JSON document. Figures that were not measured or requested are null. */
+/** An experiment and its result; {@code finished} is false if it was interrupted. */
+record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment, Summary summary, boolean finished) {
+    /**
+     * The {@code --json} document. Values that were not measured or requested are null. {@code m}, {@code tAve} and
+     * {@code tLast} follow the notation of Demers et al.
+     */
     record Document(
             int nodes,
             String exchange,
@@ -37,7 +40,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
             double tLast,
             boolean partial) {}
 
-    /** How many rounds the runs took. */
+    /** The distribution of rounds per run. */
     record Rounds(double mean, double sd, double min, double max, double p01, double p50, double p99) {}
 
     Epidemic epidemic() {
@@ -80,7 +83,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
     }
 
     Document document() {
-        boolean any = summary.runs() > 0;
+        boolean hasRuns = summary.runs() > 0;
         return new Document(
                 epidemic().nodes(),
                 epidemic().exchange().label(),
@@ -89,7 +92,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
                 epidemic().clock().label(),
                 summary.runs(),
                 seed,
-                any
+                hasRuns
                         ? new Rounds(
                                 summary.rounds().mean(),
                                 summary.rounds().sd(),
@@ -114,6 +117,6 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
                 summary.payloadsPerNode().mean(),
                 summary.meanReception().mean(),
                 summary.rounds().mean(),
-                !whole);
+                !finished);
     }
 }

@@ -1,3 +1,3 @@
-/** {@code grapevine sim epidemic}: epidemics on arrays, from the command line. */
+/** {@code grapevine sim epidemic}: the command line of the epidemic engine. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.cli.epidemic;

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the replay of a cluster for people: the members as each node saw them, and the paths of rumors. */
+/** Renders a cluster replay: each node's membership view, and the propagation of each rumor. */
 final class ClusterPage {
-    private static final int MOST_COLUMNS = 60;
-    private static final int MOST_RUMORS = 10;
-    private static final int MOST_HEARD = 60;
+    private static final int MAX_COLUMNS = 60;
+    private static final int MAX_RUMORS = 10;
+    private static final int MAX_DELIVERIES = 60;
 
     private final Page page;
 
@@ -28,43 +28,43 @@ final class ClusterPage {
                 + Numbers.format(result.endSeconds()) + " s, from "
                 + result.nodes().size() + " recordings");
         Double uncertainty = result.uncertaintyMillis();
-        page.text(result.matched() + " of " + result.datagrams() + " datagrams were found at both ends; "
+        page.text(result.matched() + " of " + result.datagrams() + " UDP packets were matched at both ends; "
                 + (uncertainty == null
-                        ? "a node that exchanged none goes by its wall clock."
-                        : "times of different nodes are off by at most " + Numbers.format(uncertainty) + " ms."));
-        for (ClusterResult.NodeLine node : result.nodes())
+                        ? "nodes without a match are aligned by their wall clock."
+                        : "clocks are aligned to within " + Numbers.format(uncertainty) + " ms."));
+        for (ClusterResult.NodeRow node : result.nodes())
             if (!node.problem().isEmpty()) page.text(node.name() + " " + node.problem());
-        ClusterPage text = new ClusterPage(page);
-        text.matrix(result);
+        ClusterPage renderer = new ClusterPage(page);
+        renderer.addMatrix(result);
         result.rumors().stream()
-                .limit(MOST_RUMORS)
-                .forEach(rumor -> text.rumor(rumor, result.nodes().size()));
-        if (result.rumors().size() > MOST_RUMORS)
-            page.plain("... and " + (result.rumors().size() - MOST_RUMORS) + " more rumors: --json has all");
+                .limit(MAX_RUMORS)
+                .forEach(rumor -> renderer.addRumor(rumor, result.nodes().size()));
+        if (result.rumors().size() > MAX_RUMORS)
+            page.plain("... and " + (result.rumors().size() - MAX_RUMORS) + " more rumors; use --json to see all");
         page.script("cluster", "The cluster over time", data(replay, result));
         return page.outcome(
-                result.verdict().equals("same"),
-                switch (result.verdict()) {
-                    case "same" -> "Every node did the same again, byte for byte.";
-                    case "different" -> "DIFFERENT: a defect, or other code than was recorded.";
+                result.outcome().equals("same"),
+                switch (result.outcome()) {
+                    case "same" -> "Every node's replay matches its recording byte for byte.";
+                    case "different" -> "DIVERGED: a bug, or the recording was made by a different version.";
                     default -> "Incomplete: not every node could be replayed to its end.";
                 });
     }
 
-    private void matrix(ClusterResult result) {
-        int shown = Math.min(MOST_COLUMNS, result.members().size());
+    private void addMatrix(ClusterResult result) {
+        int columnCount = Math.min(MAX_COLUMNS, result.members().size());
         int width = result.nodes().stream()
                 .mapToInt(node -> node.name().length())
                 .max()
                 .orElse(0);
         page.plain(
-                "\n" + Output.bold("Who believes what of whom") + ": A alive, s suspect, F failed, L left, . unknown");
-        for (ClusterResult.NodeLine node : result.nodes()) {
+                "\n" + Output.bold("Membership views") + ": A alive, s suspect, F failed, L left, . unknown");
+        for (ClusterResult.NodeRow node : result.nodes()) {
             StringBuilder line = new StringBuilder(
                     "  " + node.name() + " ".repeat(width - node.name().length()));
             List<String> view = node.view();
             if (view != null)
-                for (String status : view.subList(0, shown)) line.append(' ').append(letter(status));
+                for (String status : view.subList(0, columnCount)) line.append(' ').append(letter(status));
             else if (node.state().equals("stopped"))
                 line.append(" stopped at ")
                         .append(Numbers.format(node.endSeconds()))
@@ -75,8 +75,8 @@ final class ClusterPage {
                         .append(" s");
             page.plain(line.toString());
         }
-        page.plain("  Columns: " + String.join(", ", result.members().subList(0, shown))
-                + (shown < result.members().size() ? " and more: --json has all" : ""));
+        page.plain("  Columns: " + String.join(", ", result.members().subList(0, columnCount))
+                + (columnCount < result.members().size() ? " and more; use --json to see all" : ""));
     }
 
     private static String letter(String status) {
@@ -89,42 +89,42 @@ final class ClusterPage {
         };
     }
 
-    private void rumor(ClusterResult.RumorLine rumor, int nodes) {
-        List<ClusterResult.HeardLine> heard = rumor.heard();
-        double began = heard.getFirst().seconds();
+    private void addRumor(ClusterResult.RumorRow rumor, int nodes) {
+        List<ClusterResult.DeliveryRow> deliveries = rumor.deliveries();
+        double startSeconds = deliveries.getFirst().seconds();
         page.plain("\n" + Output.bold("Rumor " + rumor.key() + " of " + rumor.origin()) + ", " + rumor.payloadBytes()
-                + " bytes: at "
-                + heard.size() + " of " + nodes + " nodes within "
-                + Numbers.millis(1e3 * (heard.getLast().seconds() - began)));
+                + " bytes: reached "
+                + deliveries.size() + " of " + nodes + " nodes within "
+                + Numbers.millis(1e3 * (deliveries.getLast().seconds() - startSeconds)));
         page.propagationTree(
-                heard.stream()
-                        .map(each -> new Page.Step(
-                                each.node(),
-                                each.from(),
-                                each.hops(),
-                                each.from() == null
-                                        ? "at " + Numbers.format(each.seconds()) + " s"
-                                        : "+" + Numbers.millis(1e3 * (each.seconds() - began))))
+                deliveries.stream()
+                        .map(delivery -> new Page.Step(
+                                delivery.node(),
+                                delivery.from(),
+                                delivery.hops(),
+                                delivery.from() == null
+                                        ? "at " + Numbers.format(delivery.seconds()) + " s"
+                                        : "+" + Numbers.millis(1e3 * (delivery.seconds() - startSeconds))))
                         .toList(),
-                MOST_HEARD);
+                MAX_DELIVERIES);
     }
 
-    /** The data that the page's script draws. The keys are short, since there may be many changes. */
+    /** Returns the data for {@code cluster.js}. Keys are short because a page can hold many entries. */
     private static Map<String, Object> data(ClusterReplay replay, ClusterResult result) {
         List<String> members = new ArrayList<>();
         Map<String, Integer> columns = new LinkedHashMap<>();
-        for (ClusterReplay.Node node : replay.nodes()) column(node.name(), columns, members);
+        for (ClusterReplay.Node node : replay.nodes()) columnIndex(node.name(), columns, members);
         List<List<Object>> changes = new ArrayList<>();
         for (ClusterReplay.Change change : replay.changes())
             changes.add(List.of(
                     change.observer(),
-                    column(change.member(), columns, members),
-                    code(change.status()),
-                    NodeRun.seconds(change.atNanos()),
+                    columnIndex(change.member(), columns, members),
+                    statusCode(change.status()),
+                    NodeReplayer.seconds(change.atNanos()),
                     change.reason()));
         return Map.of(
                 "at", result.seconds(),
-                "end", NodeRun.seconds(replay.endNanos()),
+                "end", NodeReplayer.seconds(replay.endNanos()),
                 "nodes", result.nodes(),
                 "members", members,
                 "changes", changes,
@@ -133,29 +133,29 @@ final class ClusterPage {
 
     private static List<Map<String, Object>> rumors(ClusterReplay replay) {
         List<Map<String, Object>> rumors = new ArrayList<>();
-        for (ClusterReplay.RumorTrace route : replay.rumorTraces()) {
-            List<Map<String, Object>> heard = new ArrayList<>();
-            for (ClusterReplay.Delivery each : route.deliveries()) {
-                Map<String, Object> one = new LinkedHashMap<>();
-                one.put("n", each.node());
-                one.put("f", each.from());
-                one.put("t", NodeRun.seconds(each.atNanos()));
-                one.put("h", each.hops());
-                heard.add(one);
+        for (ClusterReplay.RumorTrace trace : replay.rumorTraces()) {
+            List<Map<String, Object>> deliveries = new ArrayList<>();
+            for (ClusterReplay.Delivery delivery : trace.deliveries()) {
+                Map<String, Object> fields = new LinkedHashMap<>();
+                fields.put("n", delivery.node());
+                fields.put("f", delivery.from());
+                fields.put("t", NodeReplayer.seconds(delivery.atNanos()));
+                fields.put("h", delivery.hops());
+                deliveries.add(fields);
             }
-            rumors.add(Map.of("key", route.key(), "origin", route.origin(), "heard", heard));
+            rumors.add(Map.of("key", trace.key(), "origin", trace.origin(), "deliveries", deliveries));
         }
         return rumors;
     }
 
-    private static int column(String member, Map<String, Integer> columns, List<String> members) {
-        return columns.computeIfAbsent(member, unknown -> {
+    private static int columnIndex(String member, Map<String, Integer> columns, List<String> members) {
+        return columns.computeIfAbsent(member, name -> {
             members.add(member);
             return members.size() - 1;
         });
     }
 
-    private static int code(@Nullable Status status) {
+    private static int statusCode(@Nullable Status status) {
         return status == null
                 ? 0
                 : switch (status) {

@@ -13,54 +13,58 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster at one time. The components are the keys of the document that {@code --json} prints, in that order.
+ * The state of a replayed cluster at one instant. The components are the keys of the {@code --json} document.
  *
- * @param seconds the time shown, since the first node started
+ * @param seconds the instant shown, since the first node started
  * @param endSeconds when the last recording ends
- * @param verdict same if every node was replayed to the end of its recording without a difference, else different or
- *     incomplete
- * @param datagrams sent by all nodes
- * @param matched datagrams also found at their receiver
- * @param uncertaintyMillis the largest error between the times of two nodes; null if some node had only its wall clock
- * @param members the columns of the matrix
+ * @param outcome {@code same} if every node was replayed to the end without divergence, otherwise {@code different} or
+ *     {@code incomplete}
+ * @param datagrams UDP packets sent by all nodes
+ * @param matched UDP packets that were also found in the receiver's recording
+ * @param uncertaintyMillis the largest clock alignment error; null if some node was aligned only by its wall clock
+ * @param members the columns of the membership matrix
  */
 record ClusterResult(
         String cluster,
         double seconds,
         double endSeconds,
-        String verdict,
+        String outcome,
         long datagrams,
         long matched,
         @Nullable Double uncertaintyMillis,
         List<String> members,
-        List<NodeLine> nodes,
-        List<RumorLine> rumors) {
+        List<NodeRow> nodes,
+        List<RumorRow> rumors) {
     /**
-     * @param state running, not started, or stopped at that time
-     * @param view the status that it gives each member, in the order of the columns: alive, suspect, failed, left, or
-     *     none if unknown; null when it does not run
-     * @param uncertaintyMillis null if only its wall clock is known
+     * One recorded node.
+     *
+     * @param state {@code running}, {@code not started} or {@code stopped} at the instant shown
+     * @param view its status for each member, in column order: alive, suspect, failed, left, or none if unknown; null
+     *     unless it is running
+     * @param uncertaintyMillis null if it was aligned only by its wall clock
      */
-    record NodeLine(
+    record NodeRow(
             String name,
             String recording,
-            String verdict,
+            String outcome,
             String problem,
             double startSeconds,
             double endSeconds,
-            boolean endedInOrder,
+            boolean closedCleanly,
             @Nullable Double uncertaintyMillis,
             String state,
             @Nullable List<String> view) {}
 
-    /** @param heard deliveries up to the time shown, in order */
-    record RumorLine(String key, String origin, int payloadBytes, List<HeardLine> heard) {}
+    /** One rumor, with its deliveries up to the instant shown, in order. */
+    record RumorRow(String key, String origin, int payloadBytes, List<DeliveryRow> deliveries) {}
 
     /**
-     * @param from null where it began
-     * @param seconds of the cluster's time
+     * The arrival of a rumor at one node.
+     *
+     * @param from the sender; null at the origin
+     * @param seconds on the cluster's timeline
      */
-    record HeardLine(String node, @Nullable String from, double seconds, int hops) {}
+    record DeliveryRow(String node, @Nullable String from, double seconds, int hops) {}
 
     static ClusterResult at(ClusterReplay replay, long atNanos) throws IOException {
         List<@Nullable Map<String, Member>> views = replay.membersAt(atNanos);
@@ -69,26 +73,26 @@ record ClusterResult(
         List<String> columns = new ArrayList<>();
         for (ClusterReplay.Node node : replay.nodes()) {
             names.remove(node.name());
-            if (!columns.contains(node.name())) columns.add(node.name()); // recorded nodes in the order of the rows
+            if (!columns.contains(node.name())) columns.add(node.name()); // recorded nodes first, in row order
         }
         columns.addAll(names);
-        List<NodeLine> nodes = new ArrayList<>();
-        Double worst = 0.0;
-        String verdict = "same";
+        List<NodeRow> nodes = new ArrayList<>();
+        Double maxUncertainty = 0.0;
+        String outcome = "same";
         for (int i = 0; i < views.size(); i++) {
             ClusterReplay.Node node = replay.nodes().get(i);
             Map<String, Member> view = views.get(i);
             Double uncertainty = node.uncertaintyNanos() == Long.MAX_VALUE ? null : millis(node.uncertaintyNanos());
-            worst = worst == null || uncertainty == null ? null : (Double) Math.max(worst, uncertainty);
-            if (node.state() == Replay.State.DIFFERENT) verdict = "different";
-            else if (node.state() == Replay.State.INCOMPLETE && verdict.equals("same")) verdict = "incomplete";
-            nodes.add(new NodeLine(
+            maxUncertainty = maxUncertainty == null || uncertainty == null ? null : (Double) Math.max(maxUncertainty, uncertainty);
+            if (node.state() == Replay.State.DIFFERENT) outcome = "different";
+            else if (node.state() == Replay.State.INCOMPLETE && outcome.equals("same")) outcome = "incomplete";
+            nodes.add(new NodeRow(
                     node.name(),
                     node.folder().toString(),
                     node.state().name().toLowerCase(Locale.ROOT),
                     node.problem(),
-                    NodeRun.seconds(node.startNanos()),
-                    NodeRun.seconds(node.endNanos()),
+                    NodeReplayer.seconds(node.startNanos()),
+                    NodeReplayer.seconds(node.endNanos()),
                     node.closedCleanly(),
                     uncertainty,
                     view != null ? "running" : atNanos < node.startNanos() ? "not started" : "stopped",
@@ -96,44 +100,44 @@ record ClusterResult(
         }
         return new ClusterResult(
                 replay.cluster(),
-                NodeRun.seconds(atNanos),
-                NodeRun.seconds(replay.endNanos()),
-                verdict,
+                NodeReplayer.seconds(atNanos),
+                NodeReplayer.seconds(replay.endNanos()),
+                outcome,
                 replay.sent(),
                 replay.matched(),
-                worst,
+                maxUncertainty,
                 columns,
                 nodes,
                 rumors(replay, atNanos));
     }
 
     private static List<String> view(Map<String, Member> view, List<String> columns) {
-        List<String> line = new ArrayList<>();
+        List<String> statuses = new ArrayList<>();
         for (String column : columns) {
             Member member = view.get(column);
-            line.add(member == null ? "none" : word(member.status()));
+            statuses.add(member == null ? "none" : label(member.status()));
         }
-        return line;
+        return statuses;
     }
 
-    static String word(Status status) {
+    static String label(Status status) {
         return status.name().toLowerCase(Locale.ROOT);
     }
 
-    private static List<RumorLine> rumors(ClusterReplay replay, long atNanos) {
-        List<RumorLine> rumors = new ArrayList<>();
-        for (ClusterReplay.RumorTrace route : replay.rumorTraces()) {
-            List<HeardLine> heard = new ArrayList<>();
-            for (ClusterReplay.Delivery each : route.deliveries()) {
-                if (each.atNanos() > atNanos) continue;
-                Integer from = each.from();
-                heard.add(new HeardLine(
-                        replay.nodes().get(each.node()).name(),
+    private static List<RumorRow> rumors(ClusterReplay replay, long atNanos) {
+        List<RumorRow> rumors = new ArrayList<>();
+        for (ClusterReplay.RumorTrace trace : replay.rumorTraces()) {
+            List<DeliveryRow> deliveries = new ArrayList<>();
+            for (ClusterReplay.Delivery delivery : trace.deliveries()) {
+                if (delivery.atNanos() > atNanos) continue;
+                Integer from = delivery.from();
+                deliveries.add(new DeliveryRow(
+                        replay.nodes().get(delivery.node()).name(),
                         from == null ? null : replay.nodes().get(from).name(),
-                        NodeRun.seconds(each.atNanos()),
-                        each.hops()));
+                        NodeReplayer.seconds(delivery.atNanos()),
+                        delivery.hops()));
             }
-            if (!heard.isEmpty()) rumors.add(new RumorLine(route.key(), route.origin(), route.payloadBytes(), heard));
+            if (!deliveries.isEmpty()) rumors.add(new RumorRow(trace.key(), trace.origin(), trace.payloadBytes(), deliveries));
         }
         return rumors;
     }

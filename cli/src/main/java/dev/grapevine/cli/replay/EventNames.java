@@ -9,8 +9,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names events in words: {@code failed} and the other kinds of member changes, else the name of the type,
- * {@code path-broken}.
+ * Names events for {@code --break} and the output: a member change by its kind ({@code failed}), any other event by its
+ * type ({@code path-broken}).
  */
 final class EventNames {
     private EventNames() {}
@@ -23,7 +23,7 @@ final class EventNames {
                 .toLowerCase(Locale.ROOT);
     }
 
-    /** The name of the member or rumor that the event is about; null if it is about this node itself. */
+    /** Returns the member name or rumor ID that the event is about, or null if it is about the local node. */
     static @Nullable String subject(Event event) {
         return switch (event) {
             case MemberChanged change -> change.member().name();
@@ -33,16 +33,16 @@ final class EventNames {
         };
     }
 
-    /** Whether {@code wanted} names {@code event}: {@code failed}, or {@code failed:node-3}. */
-    static boolean matches(String wanted, Event event) {
-        int colon = wanted.indexOf(':');
-        String name = colon < 0 ? wanted : wanted.substring(0, colon);
+    /** Returns whether the event matches a pattern such as {@code failed} or {@code failed:node-3}. */
+    static boolean matches(String pattern, Event event) {
+        int colon = pattern.indexOf(':');
+        String name = colon < 0 ? pattern : pattern.substring(0, colon);
         if (!name.equalsIgnoreCase(name(event))) return false;
-        return colon < 0 || wanted.substring(colon + 1).equals(subject(event));
+        return colon < 0 || pattern.substring(colon + 1).equals(subject(event));
     }
 
-    /** One line for people. */
-    static String sentence(Event event) {
+    /** Returns a one-line description. */
+    static String describe(Event event) {
         return switch (event) {
             case MemberChanged change ->
                 change.member().name() + " " + name(event) + ", incarnation "

@@ -19,46 +19,46 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine replay}. */
+/** {@code grapevine replay}: replays one recorded node, or all nodes of a cluster on a common timeline. */
 @Command(
         name = "replay",
         description = {
-            "Give a recorded node the same inputs again, and compare every effect byte for byte.",
+            "Replay a node's recorded inputs and compare every effect byte for byte.",
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
         },
         mixinStandardHelpOptions = true,
         exitCodeList = {
-            "0:every effect was the same (and the event of --break happened)",
-            "1:an effect differs, something is missing, or the event never happened",
-            "2:wrong usage, or the recording is damaged"
+            "0:every effect matched (and the --break event occurred)",
+            "1:an effect differs, the recording is incomplete, or the event never occurred",
+            "2:usage error or corrupt recording"
         },
         footer = {
             "  # Make recordings",
             "  grapevine demo --kill 1 --record rec",
-            "  # All of one node",
+            "  # Replay one node",
             "  grapevine replay rec/node-0-*",
-            "  # To the first failure, with the reasons",
+            "  # Stop at the first failure and show the evidence",
             "  grapevine replay rec/node-0-* --break failed",
-            "  # All nodes together, after half a second",
+            "  # The whole cluster after half a second",
             "  grapevine replay rec --until 500ms"
         })
 public final class ReplayCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "RECORDING",
-            description = "The directory of one node's recording, or that with the recordings of all nodes.")
+            description = "One node's recording, or a directory with the recordings of all nodes.")
     private Path recording = Path.of("");
 
     @Option(
             names = "--until",
             paramLabel = "TIME",
             converter = Numbers.SecondsConverter.class,
-            description = "Stop at this time of the node or cluster.")
+            description = "Stop at this time since the start.")
     private @Nullable Double until;
 
     @Option(
             names = "--break",
             paramLabel = "EVENT",
-            description = "Stop after the first such event: failed, failed:node-3, ...")
+            description = "Stop at the first matching event: failed, failed:node-3, ...")
     private @Nullable String breakAt;
 
     @Option(names = "--list", description = "Print every input and effect, one line each.")
@@ -72,38 +72,38 @@ public final class ReplayCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (until != null && !(until >= 0)) throw output.usageError("--until must be 0 or more seconds, not " + until);
-        if (list && output.isJson()) throw output.usageError("--list prints lines for people: leave out --json");
+        if (until != null && !(until >= 0)) throw output.usageError("--until must not be negative: " + until);
+        if (list && output.isJson()) throw output.usageError("--list cannot be combined with --json");
         long untilNanos = until == null ? Long.MAX_VALUE - 1 : (long) Math.min(until * 1e9, 9e18);
         try {
             KeyFinder finder = KeyFinder.among(keys.load(output));
-            boolean several =
+            boolean isCluster =
                     Files.isDirectory(recording) && Recording.find(recording).size() > 1;
-            return several ? cluster(finder, untilNanos) : node(finder, untilNanos);
-        } catch (MissingKeyException missing) {
-            throw output.usageError(missing.getMessage() + " (give it with --key-file)");
-        } catch (RecordingException bad) {
-            throw output.usageError(bad.getMessage());
+            return isCluster ? replayCluster(finder, untilNanos) : replayNode(finder, untilNanos);
+        } catch (MissingKeyException e) {
+            throw output.usageError(e.getMessage() + " (pass it with --key-file)");
+        } catch (RecordingException e) {
+            throw output.usageError(e.getMessage());
         }
     }
 
-    private int node(KeyFinder finder, long untilNanos) throws IOException {
-        ReplayResult result = new NodeRun(recording, finder, breakAt, list ? output::printLine : null).run(untilNanos);
-        boolean good = result.verdict().equals("same") || result.verdict().equals("stopped");
-        int code = output.show(result, ReplayPage.of(result), good);
-        if (breakAt == null || result.brokeAt() != null) return code;
-        output.printError("no event called " + breakAt + " happened; these did: "
+    private int replayNode(KeyFinder finder, long untilNanos) throws IOException {
+        ReplayResult result = new NodeReplayer(recording, finder, breakAt, list ? output::printLine : null).run(untilNanos);
+        boolean matched = result.outcome().equals("same") || result.outcome().equals("stopped");
+        int exitCode = output.show(result, ReplayPage.of(result), matched);
+        if (breakAt == null || result.breakpoint() != null) return exitCode;
+        output.printError("no event matches " + breakAt + "; recorded events: "
                 + result.events().keySet());
         return ExitCode.FAILED;
     }
 
-    private int cluster(KeyFinder finder, long untilNanos) throws IOException {
+    private int replayCluster(KeyFinder finder, long untilNanos) throws IOException {
         if (breakAt != null || list)
-            throw output.usageError("--break and --list are for one node, such as "
+            throw output.usageError("--break and --list need a single recording, such as "
                     + Recording.find(recording).getFirst());
         ClusterReplay replay = ClusterReplay.of(recording, finder);
         ClusterResult result = ClusterResult.at(replay, Math.min(untilNanos, replay.endNanos()));
         return output.show(
-                result, ClusterPage.of(replay, result), result.verdict().equals("same"));
+                result, ClusterPage.of(replay, result), result.outcome().equals("same"));
     }
 }

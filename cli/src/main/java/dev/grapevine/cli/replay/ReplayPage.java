@@ -7,45 +7,45 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Prints the replay of one node for people. */
+/** Renders the replay of one node. */
 final class ReplayPage {
     private ReplayPage() {}
 
     static Page of(ReplayResult result) {
         Page page = new Page(result.node() + " of cluster " + result.cluster() + ", generation " + result.generation()
                 + ", started " + result.started());
-        boolean replayed = result.inputs() > 0 || !result.verdict().equals("incomplete");
-        Map<String, String> figures = new LinkedHashMap<>();
-        figures.put(
+        boolean replayed = result.inputs() > 0 || !result.outcome().equals("incomplete");
+        Map<String, String> fields = new LinkedHashMap<>();
+        fields.put(
                 "inputs",
-                (replayed ? result.inputs() + " replayed" : sum(result.kinds()) + " read") + " in "
-                        + Numbers.format(result.seconds()) + " s" + counts(result.kinds()));
-        if (replayed) figures.put("effects", sum(result.effects()) + counts(result.effects()));
-        figures.put("events", sum(result.events()) + counts(result.events()));
-        if (replayed) figures.put("replayed", "in " + Numbers.millis(result.wallMillis()));
-        ReplayResult.Different difference = result.difference();
+                (replayed ? result.inputs() + " replayed" : sum(result.inputTypes()) + " read") + " in "
+                        + Numbers.format(result.seconds()) + " s" + counts(result.inputTypes()));
+        if (replayed) fields.put("effects", sum(result.effects()) + counts(result.effects()));
+        fields.put("events", sum(result.events()) + counts(result.events()));
+        if (replayed) fields.put("replayed", "in " + Numbers.millis(result.wallMillis()));
+        ReplayResult.Difference difference = result.difference();
         if (difference != null) {
-            figures.put(
+            fields.put(
                     "input",
                     "#" + difference.input() + " at " + Numbers.format(difference.seconds()) + " s: "
-                            + difference.given());
-            figures.put("differs", difference.what());
-            figures.put("place", difference.place());
+                            + difference.inputDescription());
+            fields.put("differs", difference.detail());
+            fields.put("location", difference.location());
         }
         if (result.tornBytes() > 0)
-            figures.put(
+            fields.put(
                     "end",
-                    "the process died while it wrote; " + result.tornBytes()
-                            + " bytes of an incomplete record are left out");
-        else if (result.verdict().equals("same") && !result.endedInOrder())
-            figures.put("end", "the process was killed; the last 250 ms may be missing");
-        ReplayResult.Broke broke = result.brokeAt();
-        if (broke != null)
-            figures.put(
+                    "the process died during a write; " + result.tornBytes()
+                            + " bytes of a torn record were ignored");
+        else if (result.outcome().equals("same") && !result.closedCleanly())
+            fields.put("end", "the process was killed; the last 250 ms may be missing");
+        ReplayResult.Breakpoint breakpoint = result.breakpoint();
+        if (breakpoint != null)
+            fields.put(
                     "stopped",
-                    "at input #" + broke.input() + ", " + Numbers.format(broke.seconds()) + " s: " + broke.sentence());
-        page.summary(figures);
-        if (broke != null) broke.why().forEach(page::text);
+                    "at input #" + breakpoint.input() + ", " + Numbers.format(breakpoint.seconds()) + " s: " + breakpoint.message());
+        page.summary(fields);
+        if (breakpoint != null) breakpoint.why().forEach(page::text);
         page.table(
                 replayed
                         ? "Members as " + result.node() + " saw them at " + Numbers.format(result.seconds()) + " s"
@@ -53,26 +53,26 @@ final class ReplayPage {
                                 + " s",
                 List.of("name", "status", "address", "incarnation", "why"),
                 result.members().stream()
-                        .map(each -> List.of(
-                                each.name(),
-                                each.status(),
-                                each.address(),
-                                Long.toString(each.incarnation()),
-                                each.note()))
+                        .map(member -> List.of(
+                                member.name(),
+                                member.status(),
+                                member.address(),
+                                Long.toString(member.incarnation()),
+                                member.reason()))
                         .toList());
-        boolean good = result.verdict().equals("same") || result.verdict().equals("stopped");
-        return page.outcome(good, verdict(result));
+        boolean matched = result.outcome().equals("same") || result.outcome().equals("stopped");
+        return page.outcome(matched, outcomeMessage(result));
     }
 
-    private static String verdict(ReplayResult result) {
-        return switch (result.verdict()) {
-            case "same" -> "The same, byte for byte: every effect is as it was recorded.";
-            case "stopped" -> "The same, byte for byte, up to here; the recording goes on.";
-            case "different" -> "DIFFERENT: a defect, or other code than was recorded.";
+    private static String outcomeMessage(ReplayResult result) {
+        return switch (result.outcome()) {
+            case "same" -> "Every effect matches the recording byte for byte.";
+            case "stopped" -> "Matches byte for byte up to here; the recording continues.";
+            case "different" -> "DIVERGED: a bug, or the recording was made by a different version.";
             default ->
                 result.inputs() == 0
-                        ? "Not replayed: " + result.obstacle()
-                        : "Incomplete: the same up to here; " + result.obstacle();
+                        ? "Not replayed: " + result.incompleteReason()
+                        : "Incomplete: matches up to here; " + result.incompleteReason();
         };
     }
 
@@ -83,9 +83,7 @@ final class ReplayPage {
     private static String counts(Map<String, Long> counts) {
         return counts.isEmpty()
                 ? ""
-                : counts.entrySet().stream()
-                        .map(each -> each.getValue() + " "
-                                + Page.label(each.getKey()).strip())
+                : counts.entrySet().stream().map(entry -> entry.getValue() + " " + Page.label(entry.getKey()).strip())
                         .collect(Collectors.joining(", ", ": ", ""));
     }
 }

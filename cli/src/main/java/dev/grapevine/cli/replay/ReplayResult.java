@@ -5,17 +5,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a replay. The components are the keys of the document that {@code --json} prints, in that order.
+ * The result of replaying one node. The components are the keys of the {@code --json} document.
  *
- * @param verdict same, different, incomplete, or stopped before the end on request
- * @param inputs replayed inputs
- * @param seconds of the node's time up to the last replayed input
+ * @param outcome {@code same}, {@code different}, {@code incomplete}, or {@code stopped} early on request
+ * @param inputs number of replayed inputs
+ * @param seconds the node's clock at the last replayed input
  * @param wallMillis how long the replay took
- * @param kinds inputs by kind
- * @param effects by kind
- * @param events published, by name
- * @param tornBytes half a record at the end: the process died while writing it
- * @param endedInOrder whether the node was stopped in order; false also when the replay stopped before the end
+ * @param inputTypes input counts by type
+ * @param effects effect counts by type
+ * @param events counts of published events by name
+ * @param tornBytes size of a partial last record, left by a process that died while writing it
+ * @param closedCleanly whether the node shut down cleanly; also false if the replay stopped before the end
  */
 record ReplayResult(
         String recording,
@@ -24,25 +24,25 @@ record ReplayResult(
         long generation,
         String started,
         String seed,
-        String verdict,
+        String outcome,
         long inputs,
         double seconds,
         double wallMillis,
-        @Nullable Different difference,
-        @Nullable String obstacle,
-        @Nullable Broke brokeAt,
-        Map<String, Long> kinds,
+        @Nullable Difference difference,
+        @Nullable String incompleteReason,
+        @Nullable Breakpoint breakpoint,
+        Map<String, Long> inputTypes,
         Map<String, Long> effects,
         Map<String, Long> events,
         int tornBytes,
-        boolean endedInOrder,
-        List<MemberLine> members) {
-    /** The first difference from the recording. */
-    record Different(long input, double seconds, String place, String given, String what) {}
+        boolean closedCleanly,
+        List<MemberRow> members) {
+    /** The first divergence from the recording. */
+    record Difference(long input, double seconds, String location, String inputDescription, String detail) {}
 
     /** The event at which the replay stopped. */
-    record Broke(long input, double seconds, String event, String sentence, List<String> why) {}
+    record Breakpoint(long input, double seconds, String event, String message, List<String> why) {}
 
     /** A member as the node saw it where the replay stopped. */
-    record MemberLine(String name, String status, long generation, long incarnation, String address, String note) {}
+    record MemberRow(String name, String status, long generation, long incarnation, String address, String reason) {}
 }

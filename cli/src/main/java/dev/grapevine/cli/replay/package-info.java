@@ -1,4 +1,4 @@
-/** {@code grapevine replay}: repeats what a recorded node or cluster did, and compares. */
+/** {@code grapevine replay}: replays a recorded node or cluster and checks that it behaves identically. */
 @NullMarked
 package dev.grapevine.cli.replay;
 

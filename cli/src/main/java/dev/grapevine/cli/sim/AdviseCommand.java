@@ -5,7 +5,7 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.sweep.Point;
 import dev.grapevine.cli.sweep.Sweep;
-import dev.grapevine.cli.sweep.Table;
+import dev.grapevine.cli.sweep.ResultTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,68 +20,70 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code grapevine advise}: the profile for a cluster, from a table of simulations. */
+/** {@code grapevine advise}: recommends a profile for a cluster from a precomputed sweep. */
 @Command(
         name = "advise",
         description = {
-            "Say which profile suits a cluster, and what it costs.",
-            "The answer comes at once, from simulations that were made before."
+            "Recommend a profile for a cluster and show its cost.",
+            "The answer is looked up in precomputed simulations."
         },
         mixinStandardHelpOptions = true,
-        exitCodeList = {"0:a profile suits", "1:none keeps the budget, or nothing is known", "2:wrong usage"},
+        exitCodeList = {"0:a profile fits", "1:no profile fits the budget, or no data", "2:usage error"},
         footer = {"  grapevine advise --nodes 2000 --loss 1% --pauses 1s --budget 2KB/s"})
 public final class AdviseCommand implements Callable<Integer> {
     private static final String TABLE = "profiles";
     private static final double UNCOVERED = 1e9;
 
-    @Option(names = "--nodes", paramLabel = "N", required = true, description = "How many nodes the cluster has.")
+    @Option(names = "--nodes", paramLabel = "N", required = true, description = "Number of nodes in the cluster.")
     private int nodes;
 
-    @Option(names = "--loss", paramLabel = "P", description = "The share of lost packets, such as 1%% (default: 0).")
+    @Option(names = "--loss", paramLabel = "P", description = "Packet loss rate, such as 1%% (default: 0).")
     private double loss;
 
     @Option(
             names = "--pauses",
             paramLabel = "TIME",
-            description = "How long a node may stand still, for example to collect garbage (default: 1s).")
+            description = "Longest process pause, such as a GC pause (default: 1s).")
     private Duration pauses = Duration.ofSeconds(1);
 
     @Option(
             names = "--budget",
             paramLabel = "RATE",
             converter = Numbers.RateConverter.class,
-            description = "What a node may send, such as 2KB/s, without your own messages.")
+            description = "Bandwidth per node, such as 2KB/s, excluding application messages.")
     private @Nullable Integer budget;
 
     @Mixin
     private Output output = new Output();
 
-    /** A profile in the answer. Its time is null if not all nodes learned of each crash within a minute. */
-    record Choice(
+    /** One profile's results. The detection time is null if some node missed a crash during the one-minute run. */
+    record ProfileResult(
             String profile,
-            @Nullable Double secondsUntilAllKnowOfACrash,
-            double bytesASecond,
+            @Nullable Double detectionSeconds,
+            double bytesPerNodePerSecond,
             double liveMembersFailed) {}
 
-    /** The JSON document; the profile is null if none keeps the budget, or the table does not cover the cluster. */
+    /**
+     * The {@code --json} document. The profile is null if none fits the budget or the table does not cover the cluster.
+     */
     record Result(
             @Nullable String profile,
             boolean covered,
-            Map<String, String> measuredWith,
-            List<Choice> choices,
-            String again) {}
+            Map<String, String> conditions,
+            List<ProfileResult> profiles,
+            String command) {}
 
     @Override
     public Integer call() throws IOException {
         output.checkRange("--nodes", nodes, 1, 1e6);
         output.checkRange("--loss", loss, 0, 1);
-        List<Point> all = Table.shipped(TABLE);
-        Map<String, String> nearest = all.stream()
+        List<Point> table = ResultTable.builtIn(TABLE);
+        Map<String, String> nearest = table.stream()
                 .map(Point::conditions)
                 .min(Comparator.comparing(this::distance))
                 .orElseThrow();
         List<Point> points =
-                all.stream().filter(point -> point.conditions().equals(nearest)).toList();
+                table.stream().filter(point -> point.conditions().equals(nearest)).toList();
         boolean covered = distance(nearest) < UNCOVERED;
         Point best = points.stream()
                 .filter(point -> covered && (budget == null || point.mean(1) <= budget))
@@ -94,31 +96,34 @@ public final class AdviseCommand implements Callable<Integer> {
                 covered,
                 nearest,
                 points.stream()
-                        .map(point -> new Choice(
+                        .map(point -> new ProfileResult(
                                 profile(point),
                                 Double.isFinite(point.mean(0)) ? Numbers.round(point.mean(0)) : null,
                                 point.mean(1),
                                 point.mean(2)))
                         .toList(),
-                ScenarioOptions.replay("plan", 1, again(covered ? nearest : asked(), best)));
+                ScenarioOptions.commandLine("plan", 1, settingsFor(covered ? nearest : requestedConditions(), best)));
         return output.show(result, page(result, best, points), best != null);
     }
 
-    /** The conditions of the user's own cluster. The scenario needs some nodes to crash. */
-    private Map<String, String> asked() {
+    /** Returns the user's conditions, with at least ten nodes because the scenario crashes some. */
+    private Map<String, String> requestedConditions() {
         return Map.of(
                 "nodes", Integer.toString(Math.max(nodes, 10)),
                 "network.loss", Numbers.format(loss),
                 "let.pause", Math.max(1, pauses.toMillis()) + "ms");
     }
 
-    private static Map<String, String> again(Map<String, String> conditions, @Nullable Point best) {
+    private static Map<String, String> settingsFor(Map<String, String> conditions, @Nullable Point best) {
         Map<String, String> settings = new TreeMap<>(conditions);
         settings.put("profile", best == null ? "lan" : profile(best));
         return settings;
     }
 
-    /** Small for the mildest conditions that are no milder than those asked for; beyond {@link #UNCOVERED} for others. */
+    /**
+     * Returns the logarithmic distance from the requested conditions, or more than {@link #UNCOVERED} if any of these
+     * conditions is milder than requested.
+     */
     private double distance(Map<String, String> conditions) {
         double distance = 0;
         double[][] pairs = {
@@ -132,8 +137,8 @@ public final class AdviseCommand implements Callable<Integer> {
             }
         };
         for (double[] pair : pairs) {
-            double steps = Math.log((pair[1] + 1) / (pair[0] + 1));
-            distance += steps < 0 ? UNCOVERED * (1 - steps) : steps;
+            double logRatio = Math.log((pair[1] + 1) / (pair[0] + 1));
+            distance += logRatio < 0 ? UNCOVERED * (1 - logRatio) : logRatio;
         }
         return distance;
     }
@@ -147,39 +152,39 @@ public final class AdviseCommand implements Callable<Integer> {
         Page page = new Page("A profile for " + Numbers.count(nodes, "node"));
         if (!result.covered())
             page.outcome(
-                    false, "The table has no cluster as hard as yours. This is the closest, but yours may do worse.");
+                    false, "Your conditions are harsher than any simulated. These are the closest results; yours may be worse.");
         else if (best == null && budget != null) {
             Point cheapest = points.stream()
                     .min(Comparator.comparingDouble(point -> point.mean(1)))
                     .orElseThrow();
             page.outcome(
                     false,
-                    "No profile keeps the budget of " + Numbers.count(budget, "byte") + " a second. The cheapest is "
-                            + profile(cheapest) + ", with " + SweepPage.text(cheapest, 1) + ".");
+                    "No profile fits the budget of " + Numbers.count(budget, "byte") + " per second. The cheapest is "
+                            + profile(cheapest) + ", with " + SweepPage.formatMean(cheapest, 1) + ".");
         } else if (best != null)
             page.outcome(
                     true,
                     "Use the profile " + profile(best) + (best.isDefault() ? ", the default" : "")
-                            + ": all nodes know of a crash after about " + SweepPage.text(best, 0)
-                            + " s, and each sends " + SweepPage.text(best, 1) + " bytes a second.");
+                            + ": all nodes detect a crash within about " + SweepPage.formatMean(best, 0)
+                            + " s, and each sends " + SweepPage.formatMean(best, 1) + " bytes per second.");
         page.table(
-                "The profiles",
+                "Profiles",
                 List.of(
                         "",
-                        "seconds until all know of a crash",
-                        "bytes a second and node",
-                        "live members declared failed"),
+                        "detection time (s)",
+                        "bytes/s per node",
+                        "false positives"),
                 points.stream()
                         .map(point -> Stream.concat(
                                         Stream.of(profile(point)),
-                                        point.values().values().stream().map(SweepPage::spread))
+                                        point.values().values().stream().map(SweepPage::formatWithRange))
                                 .toList())
                         .toList());
         if (best != null && !best.isDefault())
-            page.text("In a program: Grapevine.named(\"a\").profile(Profile."
+            page.text("In a program: Grapevine.builder(\"a\").profile(Profile."
                     + profile(best).toUpperCase(Locale.ROOT) + ")");
-        page.text("Measured in one data centre with " + Point.words(result.measuredWith())
-                + ". Five nodes crash within 20 s, and 2 % of all pause once.");
-        return result.covered() ? page.reproduceWith(result.again()) : page.text("Simulate yours: " + result.again());
+        page.text("Simulated in one data centre with " + Point.describe(result.conditions())
+                + ". Five nodes crash within 20 s, and 2 % of all nodes pause once.");
+        return result.covered() ? page.reproduceWith(result.command()) : page.text("Simulate yours: " + result.command());
     }
 }

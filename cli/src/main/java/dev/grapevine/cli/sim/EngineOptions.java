@@ -3,31 +3,31 @@ package dev.grapevine.cli.sim;
 import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.sweep.Engine;
-import dev.grapevine.cli.sweep.Spark;
-import dev.grapevine.cli.sweep.Threads;
+import dev.grapevine.cli.sweep.SparkEngine;
+import dev.grapevine.cli.sweep.ThreadEngine;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where many simulations run. */
+/** Options that choose where simulations run: on local threads or on Spark. */
 final class EngineOptions {
-    @Option(names = "--threads", paramLabel = "N", description = "Threads; they change no result (default: all).")
+    @Option(names = "--threads", paramLabel = "N", description = "Threads; results are unaffected (default: all CPUs).")
     int threads = Runtime.getRuntime().availableProcessors();
 
     @Option(
             names = "--spark",
             paramLabel = "MASTER",
-            description = "Run on a cluster of Apache Spark, such as spark://host:7077. Needs SPARK_HOME.")
+            description = "Run on an Apache Spark cluster, such as spark://host:7077. Requires SPARK_HOME.")
     @Nullable
-    String spark;
+    String sparkMaster;
 
-    /** How long the runs take if they need so much processor time. */
-    String time(double seconds) {
-        return spark == null
-                ? words(seconds / threads) + " on " + Numbers.count(threads, "thread")
-                : words(seconds) + " of processor time";
+    /** Describes how long {@code seconds} of CPU time take on this engine. */
+    String describeDuration(double seconds) {
+        return sparkMaster == null
+                ? humanize(seconds / threads) + " on " + Numbers.count(threads, "thread")
+                : humanize(seconds) + " of CPU time";
     }
 
-    private static String words(double seconds) {
+    private static String humanize(double seconds) {
         if (seconds < 1.5) return "a second";
         if (seconds < 90) return Math.round(seconds) + " seconds";
         if (seconds < 90 * 60) return Math.round(seconds / 60) + " minutes";
@@ -37,12 +37,12 @@ final class EngineOptions {
 
     Engine open(Output output) {
         output.checkRange("--threads", threads, 1, 1024);
-        if (spark == null) return new Threads(threads);
+        if (sparkMaster == null) return new ThreadEngine(threads);
         try {
-            return new Spark(spark);
-        } catch (NoClassDefFoundError absent) {
+            return new SparkEngine(sparkMaster);
+        } catch (NoClassDefFoundError e) {
             throw output.usageError(
-                    "--spark needs Spark 4.3 here too: set SPARK_HOME, or run scripts/spark for a trial");
+                    "--spark requires a local installation of Spark 4.3: set SPARK_HOME");
         }
     }
 }

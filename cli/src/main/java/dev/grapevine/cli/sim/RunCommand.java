@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 /** {@code grapevine sim run}: runs one scenario with one seed. */
 @Command(
         name = "run",
-        description = "Run a scenario on virtual time and measure it.",
+        description = "Run a scenario in virtual time and report its metrics.",
         mixinStandardHelpOptions = true,
         footer = {
             "  grapevine sim run crash-ten --seed 7",
@@ -37,18 +37,18 @@ public final class RunCommand implements Callable<Integer> {
     @Mixin
     private Output.Seeded output = new Output.Seeded();
 
-    /** The JSON document; the metrics are keys of the document itself. */
+    /** The {@code --json} document. The metrics are flattened into its top level. */
     record Result(
             String scenario,
             long seed,
             int nodes,
             String hash,
-            boolean whole,
+            boolean finished,
             double simulatedSeconds,
             double wallSeconds,
             long events,
             long eventsPerSecond,
-            List<String> breaches,
+            List<String> violations,
             String replay,
             @JsonAnyGetter Map<String, @Nullable Object> metrics) {}
 
@@ -57,30 +57,30 @@ public final class RunCommand implements Callable<Integer> {
         long seed = output.seed(1);
         Scenario scenario = output.validated(() -> Scenario.read(options.scenario, seed, options.settings()));
         ScenarioRun run = new ScenarioRun(scenario);
-        Timeline chronicle = output.hasReport() ? run.timeline() : null;
-        long began = System.nanoTime();
-        try (InterruptHandler interruption = new InterruptHandler()) {
+        Timeline timeline = output.hasReport() ? run.timeline() : null;
+        long startNanos = System.nanoTime();
+        try (InterruptHandler interrupts = new InterruptHandler()) {
             try (Progress progress = output.progress("simulated ms", scenario.durationNanos() / 1_000_000)) {
-                while (!interruption.cancelled().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
+                while (!interrupts.cancelled().get() && run.runUntilNanos(run.nowNanos() + SLICE_NANOS))
                     progress.stepTo(run.nowNanos() / 1_000_000);
             }
             ScenarioResult outcome = run.finish();
-            double wallSeconds = (System.nanoTime() - began) / 1e9;
-            boolean whole = run.nowNanos() >= scenario.durationNanos();
+            double wallSeconds = (System.nanoTime() - startNanos) / 1e9;
+            boolean finished = run.nowNanos() >= scenario.durationNanos();
             Result result = new Result(
                     outcome.scenario(),
                     seed,
                     outcome.nodes(),
                     String.format(Locale.ROOT, "%016x", outcome.hash()),
-                    whole,
+                    finished,
                     outcome.simulatedNanos() / 1e9,
                     wallSeconds,
                     outcome.events(),
                     Math.round(outcome.events() / wallSeconds),
                     outcome.violations().stream().map(Violation::toString).toList(),
-                    ScenarioOptions.replay(options.scenario, seed, options.settings()),
+                    ScenarioOptions.commandLine(options.scenario, seed, options.settings()),
                     outcome.metrics());
-            return output.show(result, ScenarioPage.of(result, run, chronicle), outcome.passed() && whole);
+            return output.show(result, ScenarioPage.of(result, run, timeline), outcome.passed() && finished);
         }
     }
 }

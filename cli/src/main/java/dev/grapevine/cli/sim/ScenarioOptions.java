@@ -8,25 +8,25 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The scenario of a run, and the settings that override its own. */
+/** Options that select a scenario and override its values. */
 public final class ScenarioOptions {
-    /** A placeholder in a command's footer for {@link #list}. */
+    /** A placeholder in a command's footer, replaced by {@link #list}. */
     public static final String LIST = "{scenarios}";
 
     @Parameters(paramLabel = "SCENARIO", description = "A file (HOCON), or one of the scenarios listed below.")
     String scenario = "";
 
-    @Option(names = "--nodes", paramLabel = "N", description = "How many nodes there are at the start.")
+    @Option(names = "--nodes", paramLabel = "N", description = "Initial number of nodes.")
     @Nullable
     Integer nodes;
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description = "Replace a value of the scenario, for example --set network.loss=0.1; may be repeated.")
-    Map<String, String> set = new LinkedHashMap<>();
+            description = "Override a scenario value, for example --set network.loss=0.1; repeatable.")
+    Map<String, String> overrides = new LinkedHashMap<>();
 
-    /** The scenarios of the library, with a line on each. */
+    /** Lists the built-in scenarios, one per line. */
     public static String list() {
         return Scenario.LIBRARY.stream()
                 .map(name -> "  %-16s  %s%n".formatted(name, Scenario.about(name)))
@@ -34,13 +34,13 @@ public final class ScenarioOptions {
     }
 
     Map<String, String> settings() {
-        Map<String, String> settings = new LinkedHashMap<>(set);
+        Map<String, String> settings = new LinkedHashMap<>(overrides);
         if (nodes != null) settings.put("nodes", nodes.toString());
         return settings;
     }
 
-    /** The command line that repeats this run. */
-    static String replay(String scenario, long seed, Map<String, String> settings) {
+    /** Returns the command line that reproduces a run. */
+    static String commandLine(String scenario, long seed, Map<String, String> settings) {
         StringBuilder line = new StringBuilder("grapevine sim run " + scenario + " --seed " + seed);
         settings.forEach((key, value) ->
                 line.append(key.equals("nodes") ? " --nodes " + value : " --set '" + key + "=" + value + "'"));

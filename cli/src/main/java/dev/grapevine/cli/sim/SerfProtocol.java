@@ -18,12 +18,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs scenarios with {@code protocol = serf}: the machine of {@code grapevine serf}, in clear, with the reference's
- * default times.
- */
+/** Runs scenarios with {@code protocol = serf} on the Serf machine, unencrypted and with Serf's default timing. */
 public final class SerfProtocol implements Protocol {
-    /** Made by the service loader. */
+    /** Called by {@link java.util.ServiceLoader}. */
     public SerfProtocol() {}
 
     @Override
@@ -32,12 +29,12 @@ public final class SerfProtocol implements Protocol {
     }
 
     @Override
-    public Machine start(String cluster, String node, BootContext start) {
+    public Machine start(String cluster, String node, BootContext context) {
         return new SerfMachine(
-                SerfSettings.of(node, NodeAddress.of(start.address()))
-                        .bindPort(start.address().port())
+                SerfSettings.of(node, NodeAddress.of(context.address()))
+                        .bindPort(context.address().port())
                         .label(cluster),
-                start.random());
+                context.random());
     }
 
     @Override
@@ -51,16 +48,16 @@ public final class SerfProtocol implements Protocol {
 
     @Override
     public Translator translator(String node) {
-        MembershipEventAdapter dialect = new MembershipEventAdapter(node);
+        MembershipEventAdapter adapter = new MembershipEventAdapter(node);
         return new Translator() {
             @Override
             public void translate(Event event, long atNanos, Consumer<? super MembershipEvent> listener) {
-                if (event instanceof SerfEvent theirs) dialect.translate(theirs, listener);
+                if (event instanceof SerfEvent serfEvent) adapter.translate(serfEvent, listener);
             }
 
             @Override
             public List<Evidence> why(String member) {
-                return dialect.why(member);
+                return adapter.why(member);
             }
         };
     }

@@ -7,12 +7,12 @@ import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.Point;
 import dev.grapevine.cli.sweep.Sweep;
-import dev.grapevine.cli.sweep.Table;
+import dev.grapevine.cli.sweep.ResultTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeMap; import java.util.concurrent.atomic.AtomicInteger; import java.util.concurrent.atomic.DoubleAdder;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -20,18 +20,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine sim sweep}: runs a scenario with many settings, and says which are best. */
+/** {@code grapevine sim sweep}: runs a parameter sweep and recommends settings. */
 @Command(
         name = "sweep",
         description = {
             "Run a scenario with every combination of some settings, and find the best ones.",
-            "Stop it with Ctrl-C; the same command goes on from there."
+            "Stop it with Ctrl-C; run the same command to resume."
         },
         mixinStandardHelpOptions = true,
         footer = {
-            "  # What the probe interval and the suspicion time of the lan profile buy and cost",
+            "  # Trade-offs of the lan profile's probe interval and suspicion timeout",
             "  grapevine sim sweep lan --report lan.html",
-            "  # Your own, as docs/sweeps.md explains",
+            "  # Your own sweep; see docs/sweeps.md",
             "  grapevine sim sweep my.conf"
         })
 public final class SweepCommand implements Callable<Integer> {
@@ -39,51 +39,51 @@ public final class SweepCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "FILE",
-            description = "What to vary (HOCON), or a sweep of the library: lan, local, wan, profiles.")
+            description = "A sweep file (HOCON), or a built-in sweep: lan, local, wan, profiles.")
     private String source = "";
 
     @Option(
             names = "--table",
             paramLabel = "CSV",
-            description = "Where the results go, a line for each run (default: FILE with the ending .csv).")
+            description = "The result file, one row per run (default: FILE with the extension .csv).")
     private @Nullable Path table;
 
     @Option(
-            names = "--at-most",
+            names = "--max-runs",
             paramLabel = "N",
-            description = "Refuse a sweep with more runs (default: ${DEFAULT-VALUE}).")
-    private int most = 10_000;
+            description = "Reject a sweep with more runs (default: ${DEFAULT-VALUE}).")
+    private int maxRuns = 10_000;
 
     @Mixin
-    private EngineOptions engines = new EngineOptions();
+    private EngineOptions engineOptions = new EngineOptions();
 
     @Mixin
     private Output output = new Output();
 
-    /** The JSON document. */
+    /** The {@code --json} document. */
     record Result(
             String table,
             long runs,
-            long done,
-            boolean whole,
+            long completedRuns,
+            boolean finished,
             double seconds,
             List<String> advice,
-            List<Shown> points) {}
+            List<PointResult> points) {}
 
-    /** A point in it. Values that were not reached are null. */
-    record Shown(
-            Map<String, String> settings, int runs, Map<String, Range> values, boolean best, Map<Long, String> broken) {
+    /** One point of the document. A metric is null if its event never occurred. */
+    record PointResult(
+            Map<String, String> settings, int runs, Map<String, Range> values, boolean paretoOptimal, Map<Long, String> failures) {
         record Range(
-                @Nullable Double least,
+                @Nullable Double min,
                 @Nullable Double mean,
-                @Nullable Double most) {}
+                @Nullable Double max) {}
 
-        static Shown of(Point point, boolean best) {
+        static PointResult of(Point point, boolean paretoOptimal) {
             Map<String, Range> values = new TreeMap<>();
             point.values()
-                    .forEach((name, all) ->
-                            values.put(name, new Range(finite(all.least()), finite(all.mean()), finite(all.most()))));
-            return new Shown(point.settings(), point.runs(), values, best, point.broken());
+                    .forEach((name, stats) ->
+                            values.put(name, new Range(finite(stats.min()), finite(stats.mean()), finite(stats.max()))));
+            return new PointResult(point.settings(), point.runs(), values, paretoOptimal, point.failures());
         }
 
         private static @Nullable Double finite(double value) {
@@ -95,33 +95,33 @@ public final class SweepCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Sweep sweep = output.validated(() -> Sweep.read(source));
         Path file = table != null ? table : Path.of(source.replaceFirst("\\.conf$", "") + SUFFIX);
-        double expected = output.validated(sweep::seconds);
-        if (sweep.size() > most)
-            throw output.usageError("%s has %s, which would take about %s: vary less, or allow it with --at-most %d"
-                    .formatted(source, Numbers.count(sweep.size(), "run"), engines.time(expected), sweep.size()));
+        double estimatedSeconds = output.validated(sweep::estimatedSeconds);
+        if (sweep.size() > maxRuns)
+            throw output.usageError("%s has %s, which would take about %s: vary fewer values, or allow it with --max-runs %d"
+                    .formatted(source, Numbers.count(sweep.size(), "run"), engineOptions.describeDuration(estimatedSeconds), sweep.size()));
         output.validated(() -> {
-            sweep.check();
+            sweep.validate();
             return true;
         });
-        Table results = open(sweep, file);
+        ResultTable results = open(sweep, file);
         List<Long> missing = results.missing();
-        long began = System.nanoTime();
-        try (InterruptHandler interruption = new InterruptHandler()) {
-            double left = missing.stream()
-                    .mapToDouble(run -> sweep.run(run).seconds())
+        long startNanos = System.nanoTime();
+        try (InterruptHandler interrupts = new InterruptHandler()) {
+            double remainingSeconds = missing.stream()
+                    .mapToDouble(run -> sweep.run(run).estimatedSeconds())
                     .sum();
             if (!missing.isEmpty())
-                output.printError("%s of %s to do, about %s"
+                output.printError("%s of %s remaining, about %s"
                         .formatted(
                                 Numbers.format(missing.size()),
                                 Numbers.count(sweep.size(), "run"),
-                                engines.time(left)));
-            try (Engine engine = engines.open(output);
-                    Progress progress = output.progress("sweep", Math.round(left * 1000))) {
-                double[] done = {0, 0};
-                results.fill(engine, interruption.cancelled()::get, seconds -> {
-                    progress.note(Math.round(++done[0]) + " of " + missing.size() + " runs");
-                    progress.stepTo(Math.round((done[1] += seconds) * 1000));
+                                engineOptions.describeDuration(remainingSeconds)));
+            try (Engine engine = engineOptions.open(output);
+                    Progress progress = output.progress("sweep", Math.round(remainingSeconds * 1000))) {
+                AtomicInteger finishedRuns = new AtomicInteger(); DoubleAdder finishedSeconds = new DoubleAdder();
+                results.fill(engine, interrupts.cancelled()::get, seconds -> {
+                    progress.note(finishedRuns.incrementAndGet() + " of " + missing.size() + " runs");
+                    finishedSeconds.add(seconds); progress.stepTo(Math.round(finishedSeconds.sum() * 1000));
                 });
             }
             List<Point> points = results.points();
@@ -132,21 +132,21 @@ public final class SweepCommand implements Callable<Integer> {
                     sweep.size(),
                     sweep.size() - remaining,
                     remaining == 0,
-                    (System.nanoTime() - began) / 1e9,
+                    (System.nanoTime() - startNanos) / 1e9,
                     page.advice(),
                     points.stream()
-                            .map(point -> Shown.of(point, page.frontier().contains(point)))
+                            .map(point -> PointResult.of(point, page.frontier().contains(point)))
                             .toList());
             return output.show(result, page.page(result), remaining == 0);
         }
     }
 
-    private Table open(Sweep sweep, Path file) throws IOException {
+    private ResultTable open(Sweep sweep, Path file) throws IOException {
         output.checkFile("--table", file);
         try {
-            return new Table(sweep, file);
-        } catch (IllegalArgumentException other) {
-            throw output.usageError(other.getMessage());
+            return new ResultTable(sweep, file);
+        } catch (IllegalArgumentException e) {
+            throw output.usageError(e.getMessage());
         }
     }
 }

@@ -7,46 +7,46 @@ import dev.grapevine.cli.sweep.Sweep;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale; import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the results of a sweep for people, and recommends settings. */
+/** Renders the results of a sweep and recommends settings. */
 final class SweepPage {
-    /** Differences below this share may be chance. */
-    private static final double CLOSE = 0.05;
+    /** Relative differences below this are treated as noise. */
+    private static final double NOISE_MARGIN = 0.05;
 
-    /** The measures of a sweep that names none. */
-    private static final Map<String, String> WORDS = Map.of(
-            "detectionAllSeconds.max", "seconds until all know of a crash",
-            "settledBytesPerNodePerSecond", "bytes a second and node",
-            "liveMembersFailed", "live members declared failed");
+    /** Labels for the default metrics. */
+    private static final Map<String, String> LABELS = Map.of(
+            "detectionAllSeconds.max", "detection time (s)",
+            "settledBytesPerNodePerSecond", "bytes/s per node",
+            "liveMembersFailed", "false positives");
 
     private final Sweep sweep;
-    private final Map<Map<String, String>, List<Point>> conditions = new LinkedHashMap<>();
+    private final Map<Map<String, String>, List<Point>> pointsByConditions = new LinkedHashMap<>();
     private final List<Point> frontier = new ArrayList<>();
     private final List<String> advice = new ArrayList<>();
 
     SweepPage(Sweep sweep, List<Point> points) {
         this.sweep = sweep;
         for (Point point : points)
-            conditions
-                    .computeIfAbsent(point.conditions(), none -> new ArrayList<>())
+            pointsByConditions
+                    .computeIfAbsent(point.conditions(), unused -> new ArrayList<>())
                     .add(point);
-        conditions.forEach((condition, some) -> {
-            if (sweep.measures().size() > 1) frontier.addAll(Point.frontier(some));
-            String sentence = advice(some);
-            if (sentence != null)
-                advice.add((condition.isEmpty() ? "" : "With " + Point.words(condition) + ": ") + sentence);
+        pointsByConditions.forEach((condition, group) -> {
+            if (sweep.metrics().size() > 1) frontier.addAll(Point.frontier(group));
+            String recommendation = advice(group);
+            if (recommendation != null)
+                advice.add((condition.isEmpty() ? "" : "With " + Point.describe(condition) + ": ") + recommendation);
         });
     }
 
-    /** A sentence for each combination of conditions. */
+    /** Returns one recommendation per combination of conditions. */
     List<String> advice() {
         return advice;
     }
 
-    /** The points that no other beats in speed and cost at once, under the same conditions. */
+    /** Returns the points that are Pareto-optimal in speed and cost among those with the same conditions. */
     List<Point> frontier() {
         return frontier;
     }
@@ -55,125 +55,125 @@ final class SweepPage {
         return points.stream().filter(Point::isDefault).findFirst();
     }
 
-    /** Null if there is nothing to compare yet. */
+    /** Returns a recommendation, or null if there is nothing to compare yet. */
     private @Nullable String advice(List<Point> points) {
-        Point base = defaults(points).orElse(null);
-        if (base == null || points.size() < 2 || sweep.measures().size() < 2) return null;
-        Point best = Point.fastest(points, base.mean(1) * (1 + CLOSE), base).orElse(base);
-        if (best.mean(0) > base.mean(0) * (1 - CLOSE)) {
-            Optional<Point> cheap = Point.cheapest(points, base.mean(0) * (1 + CLOSE), base);
-            if (cheap.isEmpty() || cheap.get().mean(1) > base.mean(1) * (1 - CLOSE))
-                return "keep the defaults. Without more mistakes, nothing was faster for the same price,"
-                        + " or cheaper at the same speed: " + figures(base, null) + ".";
+        Point baseline = defaults(points).orElse(null);
+        if (baseline == null || points.size() < 2 || sweep.metrics().size() < 2) return null;
+        Point best = Point.fastest(points, baseline.mean(1) * (1 + NOISE_MARGIN), baseline).orElse(baseline);
+        if (best.mean(0) > baseline.mean(0) * (1 - NOISE_MARGIN)) {
+            Optional<Point> cheap = Point.cheapest(points, baseline.mean(0) * (1 + NOISE_MARGIN), baseline);
+            if (cheap.isEmpty() || cheap.get().mean(1) > baseline.mean(1) * (1 - NOISE_MARGIN))
+                return "keep the defaults. Without more errors, nothing was faster at the same cost,"
+                        + " or cheaper at the same speed: " + summary(baseline, null) + ".";
             best = cheap.get();
         }
-        return "set " + Point.words(best.choices()) + ": " + figures(best, base) + ".";
+        return "set " + Point.describe(best.choices()) + ": " + summary(best, baseline) + ".";
     }
 
-    private static String figures(Point point, @Nullable Point base) {
-        List<String> figures = new ArrayList<>();
-        point.values().forEach((name, all) -> {
-            String than = base == null ? "" : " (defaults " + text(base.values().get(name)) + ")";
-            figures.add(text(all) + " " + words(name) + than);
+    private static String summary(Point point, @Nullable Point baseline) {
+        List<String> summary = new ArrayList<>();
+        point.values().forEach((name, stats) -> {
+            String comparison = baseline == null ? "" : " (defaults " + formatMean(baseline.values().get(name)) + ")";
+            summary.add(label(name) + " " + formatMean(stats) + comparison);
         });
-        return String.join(", ", figures);
+        return String.join(", ", summary);
     }
 
-    static String words(String measure) {
-        return WORDS.getOrDefault(measure, Page.label(measure).replace('.', ' '));
+    static String label(String metric) {
+        return LABELS.getOrDefault(metric, Page.label(metric).replace('.', ' '));
     }
 
-    /** The mean of the measure with this number. */
-    static String text(Point point, int measure) {
-        return text(point.values().values().stream().skip(measure).findFirst().orElse(null));
+    /** Formats the mean of the metric at this index. */
+    static String formatMean(Point point, int metric) {
+        return formatMean(point.values().values().stream().skip(metric).findFirst().orElse(null));
     }
 
-    private static String text(Point.@Nullable Spread all) {
-        if (all == null || !Double.isFinite(all.mean())) return "never";
-        return Numbers.format(all.mean() >= 100 ? Math.rint(all.mean()) : Math.rint(all.mean() * 100) / 100);
+    private static String formatMean(Point.@Nullable Stats stats) {
+        if (stats == null || !Double.isFinite(stats.mean())) return "never";
+        return Numbers.format(stats.mean() >= 100 ? Math.rint(stats.mean()) : Math.rint(stats.mean() * 100) / 100);
     }
 
     Page page(SweepCommand.Result result) {
         Page page = new Page("Sweep of " + sweep.scenario() + ": "
-                + Numbers.count(result.points().size(), "combination") + ", " + Numbers.count(result.done(), "run"));
-        if (!result.whole()) page.outcome(false, "Stopped early: the same command does the rest.");
-        for (String sentence : advice)
-            page.outcome(true, sentence.substring(0, 1).toUpperCase(java.util.Locale.ROOT) + sentence.substring(1));
-        if (!frontier.isEmpty()) draw(page);
-        tables(page);
-        broken(page);
-        return page.text("All runs are in " + result.table() + ", a line for each.");
+                + Numbers.count(result.points().size(), "combination") + ", " + Numbers.count(result.completedRuns(), "run"));
+        if (!result.finished()) page.outcome(false, "Interrupted: run the same command to resume.");
+        for (String recommendation : advice)
+            page.outcome(true, recommendation.substring(0, 1).toUpperCase(Locale.ROOT) + recommendation.substring(1));
+        if (!frontier.isEmpty()) addCharts(page);
+        addTable(page);
+        addFailures(page);
+        return page.text("All runs are in " + result.table() + ", one row each.");
     }
 
-    private void tables(Page page) {
+    private void addTable(Page page) {
         List<String> columns = new ArrayList<>(sweep.keys().stream()
-                .map(key -> Point.words(Map.of(key, "")).strip())
+                .map(key -> Point.describe(Map.of(key, "")).strip())
                 .toList());
-        for (String measure : sweep.measures()) columns.add(words(measure));
+        for (String metric : sweep.metrics()) columns.add(label(metric));
         List<List<String>> rows = new ArrayList<>();
-        for (List<Point> points : conditions.values()) {
-            List<Point> shown = frontier.isEmpty() ? points : new ArrayList<>(points);
-            if (!frontier.isEmpty()) shown.removeIf(point -> !frontier.contains(point) && !point.isDefault());
-            for (Point point : shown) {
+        for (List<Point> points : pointsByConditions.values()) {
+            List<Point> displayed = frontier.isEmpty() ? points : new ArrayList<>(points);
+            if (!frontier.isEmpty()) displayed.removeIf(point -> !frontier.contains(point) && !point.isDefault());
+            for (Point point : displayed) {
                 List<String> row = new ArrayList<>(point.settings().values());
-                point.values().values().forEach(all -> row.add(spread(all)));
+                point.values().values().forEach(stats -> row.add(formatWithRange(stats)));
                 rows.add(row);
             }
         }
         page.table(
                 frontier.isEmpty()
-                        ? "Results: mean (least to most of the seeds)"
-                        : "The defaults, and all that nothing beats in speed and cost at once: mean (least to most)",
+                        ? "Results: mean (min to max over the seeds)"
+                        : "Defaults and Pareto frontier of speed and cost: mean (min to max)",
                 columns,
                 rows);
     }
 
-    /** The mean; behind it the range over the seeds. */
-    static String spread(Point.Spread all) {
-        return all.least() == all.most() || !Double.isFinite(all.mean())
-                ? text(all)
-                : text(all) + " (" + Numbers.format(Math.rint(all.least() * 100) / 100) + " to "
-                        + Numbers.format(Math.rint(all.most() * 100) / 100) + ")";
+    /** Formats the mean, followed by the range over the seeds. */
+    static String formatWithRange(Point.Stats stats) {
+        return stats.min() == stats.max() || !Double.isFinite(stats.mean())
+                ? formatMean(stats)
+                : formatMean(stats) + " (" + Numbers.format(Math.rint(stats.min() * 100) / 100) + " to "
+                        + Numbers.format(Math.rint(stats.max() * 100) / 100) + ")";
     }
 
-    private void broken(Page page) {
+    private void addFailures(Page page) {
         List<List<String>> rows = new ArrayList<>();
-        for (List<Point> points : conditions.values())
+        for (List<Point> points : pointsByConditions.values())
             for (Point point : points)
-                point.broken()
-                        .forEach((seed, why) -> rows.add(List.of(
-                                why,
-                                ScenarioOptions.replay(sweep.scenario(), seed, sweep.settings(point.settings())))));
-        page.table("Runs that broke a rule or failed", List.of("why", "again"), rows);
+                point.failures()
+                        .forEach((seed, reason) -> rows.add(List.of(
+                                reason,
+                                ScenarioOptions.commandLine(sweep.scenario(), seed, sweep.settings(point.settings())))));
+        page.table("Failed runs", List.of("reason", "reproduce with"), rows);
     }
 
-    private void draw(Page page) {
-        List<Map<String, Object>> shown = new ArrayList<>();
-        conditions.forEach((condition, points) -> points.forEach(point -> {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("conditions", condition.isEmpty() ? "all" : Point.words(condition));
-            one.put("settings", point.settings());
-            one.put("name", point.isDefault() ? "the defaults" : Point.words(point.choices()));
-            one.put("usual", point.isDefault());
-            one.put("best", frontier.contains(point));
-            one.put(
+    private void addCharts(Page page) {
+        List<Map<String, Object>> displayed = new ArrayList<>();
+        pointsByConditions.forEach((condition, points) -> points.forEach(point -> {
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("conditions", condition.isEmpty() ? "all" : Point.describe(condition));
+            fields.put("settings", point.settings());
+            fields.put("name", point.isDefault() ? "the defaults" : Point.describe(point.choices()));
+            fields.put("isDefault", point.isDefault());
+            fields.put("optimal", frontier.contains(point));
+            fields.put(
                     "values",
                     point.values().values().stream()
-                            .map(all -> Double.isFinite(all.mean())
-                                    ? List.of(all.least(), all.mean(), all.most())
+                            .map(stats -> Double.isFinite(stats.mean())
+                                    ? List.of(stats.min(), stats.mean(), stats.max())
                                     : List.of())
                             .toList());
-            shown.add(one);
+            displayed.add(fields);
         }));
         page.script(
                 "sweep",
                 "Speed and cost",
                 Map.of(
                         "points",
-                        shown,
+                        displayed,
                         "choices",
                         sweep.keys().stream().filter(Sweep::isChoice).toList(),
-                        "measures",
-                        sweep.measures().stream().map(SweepPage::words).toList()));
+                        "metrics",
+                        sweep.metrics().stream().map(SweepPage::label).toList()));
     }
 }

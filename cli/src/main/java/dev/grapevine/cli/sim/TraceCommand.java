@@ -18,11 +18,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code grapevine sim trace}: prints the events of a run, one on each line. */
+/** {@code grapevine sim trace}: prints the events of a run, one per line. */
 @Command(
         name = "trace",
         description =
-                "Print a transcript of a run: the time in seconds, the node, and the messages that it sent or got.",
+                "Print a transcript of a run: the time in seconds, the node, and the messages it sent or received.",
         mixinStandardHelpOptions = true,
         footer = {"  grapevine sim trace swarm --seed 7 --until 3s --node 2", ScenarioOptions.LIST})
 public final class TraceCommand implements Callable<Integer> {
@@ -38,8 +38,8 @@ public final class TraceCommand implements Callable<Integer> {
             names = "--until",
             paramLabel = "TIME",
             converter = Numbers.SecondsConverter.class,
-            description = "Stop there (default: at the end).")
-    private double until = Double.MAX_VALUE;
+            description = "Stop at this simulated time (default: the end).")
+    private double untilSeconds = Double.MAX_VALUE;
 
     @Option(names = "--node", paramLabel = "N", description = "Only this node: 7 for n7 (default: all).")
     private int node = -1;
@@ -50,21 +50,21 @@ public final class TraceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         CommandLine command = Objects.requireNonNull(spec).commandLine();
-        if (!(until > 0)) throw new ParameterException(command, "--until must be above 0");
+        if (!(untilSeconds > 0)) throw new ParameterException(command, "--until must be positive");
         Scenario scenario;
         try {
             scenario = Scenario.read(options.scenario, seed, options.settings());
-        } catch (ScenarioException wrong) {
-            throw new ParameterException(command, String.valueOf(wrong.getMessage()));
+        } catch (ScenarioException e) {
+            throw new ParameterException(command, String.valueOf(e.getMessage()));
         }
         if (node >= scenario.nodes() || node < -1)
             throw new ParameterException(
                     command, "--node " + node + ": the nodes are n0 to n" + (scenario.nodes() - 1));
         ScenarioRun run = new ScenarioRun(scenario);
         run.observe(new Transcript(command.getOut()::println, node));
-        long untilNanos = (long) Math.min(until * 1e9, (double) scenario.durationNanos());
-        try (InterruptHandler interruption = new InterruptHandler()) {
-            while (run.nowNanos() < untilNanos && !interruption.cancelled().get())
+        long untilNanos = (long) Math.min(untilSeconds * 1e9, (double) scenario.durationNanos());
+        try (InterruptHandler interrupts = new InterruptHandler()) {
+            while (run.nowNanos() < untilNanos && !interrupts.cancelled().get())
                 run.runUntilNanos(Math.min(untilNanos, run.nowNanos() + SLICE_NANOS));
             command.getOut().flush();
         }

@@ -7,7 +7,7 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.sweep.Point;
 import dev.grapevine.cli.sweep.Run;
-import dev.grapevine.cli.sweep.Threads;
+import dev.grapevine.cli.sweep.ThreadEngine;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.MissingKeyException;
 import dev.grapevine.recording.RecordingException;
@@ -28,11 +28,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code grapevine sim what-if}: a recorded day again, with more nodes or other settings. */
+/** {@code grapevine sim what-if}: simulates a recorded cluster with more nodes or different settings. */
 @Command(
         name = "what-if",
         description = {
-            "Simulate what happened to a recorded cluster again, with more nodes or other settings.",
+            "Simulate a recorded cluster's history with more nodes or different settings.",
             "Record with 'grapevine demo --record DIR', or with record(DIR) in a program."
         },
         mixinStandardHelpOptions = true,
@@ -44,15 +44,15 @@ public final class WhatIfCommand implements Callable<Integer> {
     @Parameters(paramLabel = "RECORDING", description = "The directory with the recordings of all nodes.")
     private Path recording = Path.of("");
 
-    @Option(names = "--nodes", paramLabel = "N", description = "How many nodes, or x10 for ten times as many.")
+    @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes, or x10 for ten times as many.")
     private String nodes = "x1";
 
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
             description =
-                    "Change a value of the scenario, as in 'sim run'; probe.interval means settings.probe-interval.")
-    private Map<String, String> set = new LinkedHashMap<>();
+                    "Override a scenario value, as in 'sim run'; probe.interval means settings.probe-interval.")
+    private Map<String, String> overrides = new LinkedHashMap<>();
 
     @Mixin
     private KeyOptions keys = new KeyOptions();
@@ -60,88 +60,90 @@ public final class WhatIfCommand implements Callable<Integer> {
     @Mixin
     private Output.Seeded output = new Output.Seeded();
 
-    /** The JSON document: what happened, the same in the simulator, and what would have happened. */
-    record Result(int nodes, int simulatedNodes, long seed, List<Day> days, String scenario) {}
+    /**
+     * The {@code --json} document. Its variants are the recording, its simulation, and the simulation with the changes.
+     */
+    record Result(int nodes, int simulatedNodes, long seed, List<Variant> variants, String scenario) {}
 
-    /** Values are null if something never happened. */
-    record Day(
+    /** The metrics of one variant. A metric is null if its event never occurred. */
+    record Variant(
             String name,
-            @Nullable Double secondsUntilAllKnewOfACrash,
+            @Nullable Double detectionSeconds,
             @Nullable Double bytesPerNodePerSecond,
-            @Nullable Double liveMembersDeclaredFailed,
-            String broken) {
-        static Day of(String name, List<@Nullable Double> values, String broken) {
-            return new Day(name, values.get(0), values.get(1), values.get(2), broken);
+            @Nullable Double liveMembersFailed,
+            String failure) {
+        static Variant of(String name, List<@Nullable Double> values, String failure) {
+            return new Variant(name, values.get(0), values.get(1), values.get(2), failure);
         }
     }
 
     @Override
     public Integer call() throws IOException {
-        RecordedScenario day;
+        RecordedScenario recorded;
         try {
-            day = ClusterReplay.of(recording, KeyFinder.among(keys.load(output)))
+            recorded = ClusterReplay.of(recording, KeyFinder.among(keys.load(output)))
                     .recordedScenario();
-        } catch (MissingKeyException missing) {
-            throw output.usageError(missing.getMessage() + " (give it with --key-file)");
-        } catch (RecordingException bad) {
-            throw output.usageError(bad.getMessage());
+        } catch (MissingKeyException e) {
+            throw output.usageError(e.getMessage() + " (pass it with --key-file)");
+        } catch (RecordingException e) {
+            throw output.usageError(e.getMessage());
         }
-        double times = times(day.nodes());
+        double factor = scaleFactor(recorded.nodes());
         Map<String, String> changes = new LinkedHashMap<>();
-        set.forEach((key, value) ->
+        overrides.forEach((key, value) ->
                 changes.put(key.replaceFirst("^(probe|gossip)\\.interval$", "settings.$1-interval"), value));
-        Map<String, @Nullable Double> real = day.measured();
-        List<String> measures = List.copyOf(real.keySet());
+        Map<String, @Nullable Double> recordedMetrics = recorded.measured();
+        List<String> metrics = List.copyOf(recordedMetrics.keySet());
         long seed = output.seed(1);
         List<Run> runs = List.of(
-                new Run("the recording", day.scenario(1), Map.of(), seed, measures),
-                new Run("the recording", day.scenario(times), changes, seed, measures));
-        int simulated = 0;
+                new Run("the recording", recorded.scenario(1), Map.of(), seed, metrics),
+                new Run("the recording", recorded.scenario(factor), changes, seed, metrics));
+        int simulatedNodes = 0;
         for (Run run : runs)
-            simulated = output.validated(() -> Scenario.read(run.source(), run.text(), seed, run.settings()))
+            simulatedNodes = output.validated(() -> Scenario.read(run.source(), run.scenarioText(), seed, run.settings()))
                     .nodes();
         Run.@Nullable Result[] results = new Run.Result[runs.size()];
-        try (InterruptHandler interruption = new InterruptHandler()) {
-            new Threads(runs.size())
-                    .run(runs, interruption.cancelled()::get, (index, result) -> results[index] = result);
-            List<Day> days = new ArrayList<>(
-                    List.of(Day.of("what happened", new ArrayList<@Nullable Double>(real.values()), "")));
-            String[] names = {"the same, simulated", "what if"};
+        try (InterruptHandler interrupts = new InterruptHandler()) {
+            new ThreadEngine(runs.size())
+                    .run(runs, interrupts.cancelled()::get, (index, result) -> results[index] = result);
+            List<Variant> variants = new ArrayList<>(
+                    List.of(Variant.of("recorded", new ArrayList<@Nullable Double>(recordedMetrics.values()), "")));
+            String[] names = {"simulated", "what if"};
             for (int i = 0; i < names.length; i++) {
                 Run.Result result = results[i];
                 if (result == null) continue;
                 List<@Nullable Double> values = new ArrayList<>();
-                for (String value : result.values()) values.add(number(value));
-                days.add(Day.of(names[i], values, result.broken()));
+                for (String value : result.values()) values.add(parseOrNull(value));
+                variants.add(Variant.of(names[i], values, result.failure()));
             }
-            Result all = new Result(day.nodes(), simulated, seed, days, day.scenario(times));
-            return output.show(all, page(all, changes), Arrays.stream(results).allMatch(result -> result != null));
+            Result comparison = new Result(recorded.nodes(), simulatedNodes, seed, variants, recorded.scenario(factor));
+            return output.show(comparison, page(comparison, changes), Arrays.stream(results).allMatch(result -> result != null));
         }
     }
 
-    private double times(int recorded) {
+    private double scaleFactor(int recordedNodes) {
         try {
-            double times = nodes.startsWith("x")
+            double factor = nodes.startsWith("x")
                     ? Double.parseDouble(nodes.substring(1))
-                    : new Numbers.IntegerConverter().convert(nodes) / (double) recorded;
-            if (times > 0 && times * recorded <= 100_000) return times;
-        } catch (NumberFormatException noNumber) {
-            // The exception below reports it.
+                    : new Numbers.IntegerConverter().convert(nodes) / (double) recordedNodes;
+            if (factor > 0 && factor * recordedNodes <= 100_000) return factor;
+        } catch (NumberFormatException e) {
+            // Reported as a usage error below.
         }
-        throw output.usageError("--nodes is '" + nodes + "': give a number of nodes, or x10 for ten times as many");
+        throw output.usageError("--nodes must be a node count or a factor such as x10: " + nodes);
     }
 
-    private static @Nullable Double number(String value) {
+    private static @Nullable Double parseOrNull(String value) {
         return value.isEmpty() ? null : Double.valueOf(value);
     }
 
     private static Page page(Result result, Map<String, String> changes) {
         Page page = new Page("What if: " + Numbers.count(result.nodes(), "recorded node") + ", "
                 + Numbers.format(result.simulatedNodes()) + " simulated");
-        if (!changes.isEmpty()) page.text("With " + Point.words(changes));
-        page.records("The same day", result.days());
-        if (result.days().stream().anyMatch(day -> day.secondsUntilAllKnewOfACrash() == null))
-            page.text("–: nothing crashed, or the day ended before all nodes knew of it.");
-        return page.text("Faults hit as many nodes as in reality, or as many times more, but not the same ones.");
+        if (!changes.isEmpty()) page.text("With " + Point.describe(changes));
+        page.records("Comparison", result.variants());
+        if (result.variants().stream().anyMatch(variant -> variant.detectionSeconds() == null))
+            page.text("–: nothing crashed, or the run ended before all nodes detected it.");
+        return page.text("Faults hit the same fraction of nodes as in the recording, but not the same nodes.");
     }
 }

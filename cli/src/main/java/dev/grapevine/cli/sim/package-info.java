@@ -1,3 +1,6 @@
-/** {@code grapevine sim}: scenarios on the virtual network, hunts for seeds that break a rule, and transcripts. */
+/**
+ * The scenario commands: {@code sim run}, {@code fuzz}, {@code sweep}, {@code what-if} and {@code trace}, and {@code
+ * advise}.
+ */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.cli.sim;

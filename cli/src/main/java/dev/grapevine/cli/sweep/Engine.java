@@ -3,19 +3,19 @@ package dev.grapevine.cli.sweep;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Where simulations run. The place never changes a result. */
+/** Executes simulations. Results do not depend on the implementation. */
 public interface Engine extends AutoCloseable {
-    /** Takes the results, one at a time. */
-    interface Taker {
-        /** @param run its number in the list */
-        void take(int run, Run.Result result);
+    /** Receives results; never called concurrently. */
+    interface ResultListener {
+        /** Accepts the result of the run at {@code index} in the submitted list. */
+        void onResult(int index, Run.Result result);
     }
 
-    /** Starts the runs in their order, and returns when all are done or {@code stop} is true. */
-    void run(List<Run> runs, BooleanSupplier stop, Taker taker);
+    /** Starts the runs in order, and blocks until all have finished or {@code cancelled} returns true. */
+    void run(List<Run> runs, BooleanSupplier cancelled, ResultListener listener);
 
-    /** How many simulations run side by side. */
-    int width();
+    /** Returns how many simulations can run concurrently. */
+    int parallelism();
 
     @Override
     void close();

@@ -9,64 +9,64 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * One combination of settings, with what its runs measured.
+ * One combination of settings and its results.
  *
- * @param settings the keys that vary
- * @param values for each measure, over all seeds
- * @param runs how many there are so far
- * @param broken the runs that broke a rule or failed, by their seed
+ * @param settings the values of the swept keys
+ * @param values each metric's statistics over the seeds
+ * @param runs number of finished runs
+ * @param failures the violation or error of each failed run, by seed
  */
-public record Point(Map<String, String> settings, Map<String, Spread> values, int runs, Map<Long, String> broken) {
-    /** A measure over some seeds; infinite if it was not reached in one of them. */
-    public record Spread(double least, double mean, double most) {
-        static Spread of(List<String> values) {
-            double[] all = values.stream()
+public record Point(Map<String, String> settings, Map<String, Stats> values, int runs, Map<Long, String> failures) {
+    /** A metric's statistics over the seeds. A run in which the measured event never occurred counts as infinite. */
+    public record Stats(double min, double mean, double max) {
+        static Stats of(List<String> values) {
+            double[] sorted = values.stream()
                     .mapToDouble(value -> value.isEmpty() ? Double.POSITIVE_INFINITY : Double.parseDouble(value))
                     .sorted()
                     .toArray();
             double sum = 0;
-            for (double value : all) sum += value;
-            return new Spread(all[0], sum / all.length, all[all.length - 1]);
+            for (double value : sorted) sum += value;
+            return new Stats(sorted[0], sum / sorted.length, sorted[sorted.length - 1]);
         }
     }
 
-    /** The mean of the measure with this number. The first measure is the speed, the second the cost, others are faults. */
-    public double mean(int measure) {
-        return values.values().stream().skip(measure).findFirst().orElseThrow().mean();
+    /** Returns the mean of the metric at this index: 0 is speed, 1 is cost, and the rest count errors. */
+    public double mean(int metric) {
+        return values.values().stream().skip(metric).findFirst().orElseThrow().mean();
     }
 
-    /** The part of the settings that nobody can choose. */
+    /** Returns the settings that describe the environment, such as cluster size and packet loss. */
     public Map<String, String> conditions() {
-        return part(false);
+        return select(false);
     }
 
-    /** The part of the settings that a user chooses. */
+    /** Returns the settings that a user can tune. */
     public Map<String, String> choices() {
-        return part(true);
+        return select(true);
     }
 
-    private Map<String, String> part(boolean chosen) {
-        Map<String, String> part = new LinkedHashMap<>(settings);
-        part.keySet().removeIf(key -> Sweep.isChoice(key) != chosen);
-        return part;
+    private Map<String, String> select(boolean tunable) {
+        Map<String, String> selected = new LinkedHashMap<>(settings);
+        selected.keySet().removeIf(key -> Sweep.isChoice(key) != tunable);
+        return selected;
     }
 
-    /** Whether the nodes have the default settings. */
+    /** Returns whether all tunable settings have their defaults. */
     public boolean isDefault() {
         return choices().values().stream().allMatch(Sweep.DEFAULT::equals);
     }
 
-    /** Whether no run of this point failed, and it makes no more mistakes than {@code other}. */
+    /** Returns whether no run of this point failed and no error metric exceeds that of {@code other}. */
     private boolean isAsSafeAs(Point other) {
-        if (!broken.isEmpty()) return false;
+        if (!failures.isEmpty()) return false;
         for (int i = 2; i < values.size(); i++) if (mean(i) > other.mean(i)) return false;
         return true;
     }
 
-    /** The points that no other beats in speed and cost at once, from the fastest to the cheapest. */
+    /** Returns the Pareto frontier of speed and cost, from fastest to cheapest. */
     public static List<Point> frontier(List<Point> points) {
         List<Point> sorted = points.stream()
-                .filter(point -> Double.isFinite(point.mean(0)) && point.broken.isEmpty())
+                .filter(point -> Double.isFinite(point.mean(0)) && point.failures.isEmpty())
                 .sorted(Comparator.comparingDouble((Point point) -> point.mean(0))
                         .thenComparingDouble(point -> point.mean(1)))
                 .toList();
@@ -76,28 +76,27 @@ public record Point(Map<String, String> settings, Map<String, Spread> values, in
         return frontier;
     }
 
-    /** The fastest point that costs at most {@code most} and makes no more mistakes than {@code than}. */
-    public static Optional<Point> fastest(List<Point> points, double most, Point than) {
+    /** Returns the fastest point that costs at most {@code maxCost} and has no more errors than {@code baseline}. */
+    public static Optional<Point> fastest(List<Point> points, double maxCost, Point baseline) {
         return frontier(points).stream()
-                .filter(point -> point.mean(1) <= most && point.isAsSafeAs(than))
+                .filter(point -> point.mean(1) <= maxCost && point.isAsSafeAs(baseline))
                 .findFirst();
     }
 
-    /** The cheapest point that takes at most {@code most} and makes no more mistakes than {@code than}. */
-    public static Optional<Point> cheapest(List<Point> points, double most, Point than) {
+    /** Returns the cheapest point that takes at most {@code maxTime} and has no more errors than {@code baseline}. */
+    public static Optional<Point> cheapest(List<Point> points, double maxTime, Point baseline) {
         return frontier(points).reversed().stream()
-                .filter(point -> point.mean(0) <= most && point.isAsSafeAs(than))
+                .filter(point -> point.mean(0) <= maxTime && point.isAsSafeAs(baseline))
                 .findFirst();
     }
 
-    /** Settings as people read them: {@code probe 500ms, gossip fanout 4}. */
-    public static String words(Map<String, String> settings) {
-        return Stream.of(settings)
-                .flatMap(all -> all.entrySet().stream())
+    /** Formats settings for display: {@code probe interval 500ms, gossip fanout 4}. */
+    public static String describe(Map<String, String> settings) {
+        return settings.entrySet().stream()
                 .map(entry -> entry.getKey()
                                 .replaceFirst("^(settings|let|network)\\.", "")
                                 .replace('-', ' ') + " " + entry.getValue())
-                .reduce((one, two) -> one + ", " + two)
+                .reduce((left, right) -> left + ", " + right)
                 .orElse("no settings");
     }
 }

@@ -11,88 +11,92 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulation, with all that another machine needs to run it.
+ * A self-contained description of one simulation, serializable so that Spark can ship it to a worker.
  *
- * @param source the scenario's name or file, for messages
- * @param text the scenario
- * @param settings that replace values of the scenario, in HOCON
- * @param seed of the random generators
- * @param measures the metrics to keep, as in {@code sim run --json}; a dot leads into a group
+ * @param source the scenario's name or file, for error messages
+ * @param scenarioText the scenario, in HOCON
+ * @param settings overrides of scenario values, in HOCON
+ * @param seed the random seed
+ * @param metrics the metrics to keep, named as in {@code sim run --json}; a dot selects a nested value
  */
-public record Run(String source, String text, Map<String, String> settings, long seed, List<String> measures)
+public record Run(String source, String scenarioText, Map<String, String> settings, long seed, List<String> metrics)
         implements Serializable {
     private static final long SLICE_NANOS = 1_000_000_000L;
 
     /**
-     * What a run found.
+     * The result of a run.
      *
-     * @param values of the measures, in their order; empty for what never happened
-     * @param broken the first rule that broke, or how the run failed; empty if all went well
+     * @param values one per metric, in order; empty if the measured event never occurred
+     * @param failure the first violation or the error message; empty on success
      */
-    public record Result(List<String> values, String broken) implements Serializable {}
+    public record Result(List<String> values, String failure) implements Serializable {}
 
-    /** Runs the simulation; null if {@code stop} became true before its end. */
+    /** Runs the simulation. Returns null if it was cancelled. */
     @Nullable
-    Result call(BooleanSupplier stop) {
+    Result call(BooleanSupplier cancelled) {
         try {
             ScenarioRun run = new ScenarioRun(scenario());
-            while (run.runUntilNanos(run.nowNanos() + SLICE_NANOS)) if (stop.getAsBoolean()) return null;
+            while (run.runUntilNanos(run.nowNanos() + SLICE_NANOS)) if (cancelled.getAsBoolean()) return null;
             ScenarioResult outcome = run.finish();
             return new Result(
-                    measures.stream().map(name -> value(outcome, name)).toList(),
+                    metrics.stream().map(name -> value(outcome, name)).toList(),
                     outcome.passed() ? "" : outcome.violations().getFirst().toString());
-        } catch (RuntimeException failed) {
-            String why = failed.getMessage() == null ? failed.toString() : failed.getMessage();
+        } catch (RuntimeException e) {
+            String message = e.getMessage() == null ? e.toString() : e.getMessage();
             return new Result(
-                    measures.stream().map(name -> "").toList(), why.strip().replaceAll("\\R+\\s*", "; "));
-        } catch (OutOfMemoryError full) {
+                    metrics.stream().map(name -> "").toList(), message.strip().replaceAll("\\R+\\s*", "; "));
+        } catch (OutOfMemoryError e) {
             throw new IllegalStateException(
-                    "not enough memory for this many runs at once: use fewer --threads, or set GRAPEVINE_OPTS=-Xmx...",
-                    full);
+                    "out of memory: use fewer --threads, or set GRAPEVINE_OPTS=-Xmx...",
+                    e);
         }
     }
 
     Scenario scenario() {
-        return Scenario.read(source, text, seed, settings);
+        return Scenario.read(source, scenarioText, seed, settings);
     }
 
     /**
-     * Processor time that the run may take, in seconds: each second of a node costs the same, and all nodes learn of all
-     * others. Measured on one core of an AMD EPYC; good enough to put long runs first and to warn.
+     * Estimates the run's CPU time in seconds: a term linear in node-seconds, plus a quadratic one because every node
+     * learns of every other. Calibrated on one AMD EPYC core; good enough for scheduling and for warnings.
      */
-    public double seconds() {
+    public double estimatedSeconds() {
         Scenario scenario = scenario();
         double nodes = scenario.nodes();
         return nodes * scenario.durationNanos() / 1e9 * 100e-6 + nodes * nodes * 10e-6;
     }
 
-    /** @throws IllegalArgumentException if runs of the scenario do not have one of the measures */
-    void checkMeasures() {
-        Map<String, @Nullable Object> metrics =
+    /**
+     * Checks that the scenario reports every requested metric.
+     *
+     * @throws IllegalArgumentException if it does not
+     */
+    void checkMetrics() {
+        Map<String, @Nullable Object> available =
                 new ScenarioRun(scenario()).finish().metrics();
-        for (String measure : measures) {
-            String group = measure.replaceFirst("\\..*", "");
-            boolean single = group.equals(measure);
-            boolean known = metrics.containsKey(group)
-                    && (metrics.get(group) instanceof Map<?, ?> parts
-                            ? !single && (parts.isEmpty() || parts.containsKey(measure.substring(group.length() + 1)))
-                            : single);
+        for (String metric : metrics) {
+            String group = metric.replaceFirst("\\..*", "");
+            boolean topLevel = group.equals(metric);
+            boolean known = available.containsKey(group)
+                    && (available.get(group) instanceof Map<?, ?> parts
+                            ? !topLevel && (parts.isEmpty() || parts.containsKey(metric.substring(group.length() + 1)))
+                            : topLevel);
             if (known) continue;
             List<String> names = new ArrayList<>();
-            metrics.forEach((name, value) -> {
+            available.forEach((name, value) -> {
                 if (value instanceof Map<?, ?> parts) parts.keySet().forEach(part -> names.add(name + "." + part));
                 else names.add(name);
             });
-            throw new SweepException("unknown measure " + measure + ": known are " + String.join(", ", names));
+            throw new SweepException("unknown metric " + metric + ": expected one of " + String.join(", ", names));
         }
     }
 
     private static String value(ScenarioResult outcome, String name) {
         Object value = outcome.metrics();
         for (String part : name.split("\\.")) value = value instanceof Map<?, ?> group ? group.get(part) : null;
-        boolean none = value == null
+        boolean absent = value == null
                 || outcome.metrics().get(name.replaceFirst("\\..*", "")) instanceof Map<?, ?> group
                         && Integer.valueOf(0).equals(group.get("count"));
-        return none ? "" : String.valueOf(value);
+        return absent ? "" : String.valueOf(value);
     }
 }

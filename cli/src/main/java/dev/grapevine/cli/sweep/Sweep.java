@@ -3,7 +3,7 @@ package dev.grapevine.cli.sweep;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigList; import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import dev.grapevine.sim.scenario.Scenario;
@@ -25,60 +25,62 @@ import java.util.function.Function;
 import java.util.zip.CRC32;
 
 /**
- * A scenario, the settings to vary, and the seeds of each combination. Keys of {@code settings}, {@code rumors} and
- * {@code state}, and the {@code profile}, are <b>choices</b>; all others are <b>conditions</b>, which nobody can choose.
- * Each combination of conditions also runs with the default settings, so that there is something to compare with.
+ * A parameter sweep: a scenario, the values to vary, and the number of seeds per combination.
+ *
+ * <p>{@code profile} and the keys under {@code settings}, {@code rumors} and {@code state} are <b>choices</b>, which a
+ * user can tune. All other keys are <b>conditions</b> of the environment. Each combination of conditions also runs with
+ * the default settings, as a baseline.
  */
 public final class Sweep {
-    /** The value of a choice that the scenario decides. */
+    /** Marks a choice that keeps the scenario's value. */
     public static final String DEFAULT = "default";
 
-    /** Sweeps that ship with the library, with the tables that they made. */
+    /** The built-in sweeps, each shipped with its result table. */
     public static final List<String> LIBRARY = List.of("profiles", "lan", "local", "wan");
 
-    /** What a planner asks for: speed first, then the price, then mistakes. */
-    private static final List<String> USUAL =
+    /** Speed, cost and errors, in the order that {@link Point#mean} expects. */
+    private static final List<String> DEFAULT_METRICS =
             List.of("detectionAllSeconds.max", "settledBytesPerNodePerSecond", "liveMembersFailed");
 
-    private static final int SAMPLES = 50;
+    private static final int MAX_SAMPLES = 50;
 
-    private static final Set<String> KEYS = Set.of("scenario", "set", "vary", "seeds", "measures", "about");
+    private static final Set<String> KEYS = Set.of("scenario", "set", "vary", "seeds", "metrics", "about");
 
     private final String source;
     private final String scenario;
-    private final String text;
-    private final Map<String, String> set = new LinkedHashMap<>();
+    private final String scenarioText;
+    private final Map<String, String> fixedSettings = new LinkedHashMap<>();
     private final List<Grid> grids = new ArrayList<>();
     private final int seeds;
-    private final List<String> measures;
+    private final List<String> metrics;
 
-    /** Every combination of some conditions and choices. */
-    private record Grid(List<Values> conditions, List<Values> choices) {
+    /** The Cartesian product of conditions and choices, plus a baseline for each combination of conditions. */
+    private record Grid(List<Axis> conditions, List<Axis> choices) {
         long size() {
             return size(conditions) * (choices.isEmpty() ? 1 : 1 + size(choices));
         }
 
-        static long size(List<Values> all) {
-            double size = 1; // above 2^53 it is not exact, and far beyond any limit
-            for (Values each : all) size *= each.count();
+        static long size(List<Axis> axes) {
+            double size = 1; // inexact above 2^53, far beyond any run limit
+            for (Axis axis : axes) size *= axis.count();
             return (long) Math.min(size, 1e15);
         }
 
-        Map<String, String> point(long number) {
+        Map<String, String> point(long index) {
             long perCondition = choices.isEmpty() ? 1 : 1 + size(choices);
             Map<String, String> point = new LinkedHashMap<>();
-            put(conditions, number / perCondition, point);
-            long choice = number % perCondition;
-            if (choice == 0) for (Values each : choices) point.put(each.key(), DEFAULT);
+            put(conditions, index / perCondition, point);
+            long choice = index % perCondition;
+            if (choice == 0) for (Axis axis : choices) point.put(axis.key(), DEFAULT);
             else put(choices, choice - 1, point);
             return point;
         }
 
-        private static void put(List<Values> all, long number, Map<String, String> point) {
-            long rest = size(all);
-            for (Values each : all) {
-                rest /= each.count();
-                point.put(each.key(), each.at().apply((int) (number / rest % each.count())));
+        private static void put(List<Axis> axes, long index, Map<String, String> point) {
+            long stride = size(axes);
+            for (Axis axis : axes) {
+                stride /= axis.count();
+                point.put(axis.key(), axis.valueAt().apply((int) (index / stride % axis.count())));
             }
         }
     }
@@ -87,116 +89,116 @@ public final class Sweep {
         this.source = source;
         new TreeMap<>(file.root()).forEach((key, value) -> {
             if (!KEYS.contains(key))
-                throw Values.wrong(
-                        value, "unknown key " + key + ": known are " + String.join(", ", new TreeSet<>(KEYS)));
+                throw Axis.invalid(
+                        value, "unknown key " + key + ": expected one of " + String.join(", ", new TreeSet<>(KEYS)));
         });
         scenario = file.hasPath("scenario") ? file.getString("scenario") : "plan";
-        text = Scenario.text(scenario);
-        if (file.hasPath("set")) leaves("", file.getObject("set"), (key, value) -> set.put(key, Values.text(value)));
+        scenarioText = Scenario.text(scenario);
+        if (file.hasPath("set")) forEachLeaf("", file.getObject("set"), (key, value) -> fixedSettings.put(key, Axis.render(value)));
         double count = file.hasPath("seeds") ? file.getDouble("seeds") : 3;
         seeds = (int) count;
         if (seeds < 1 || seeds != count)
-            throw Values.wrong(file.getValue("seeds"), "seeds must be a whole number, at least 1");
-        measures = file.hasPath("measures") ? List.copyOf(file.getStringList("measures")) : USUAL;
-        if (measures.isEmpty()) throw Values.wrong(file.getValue("measures"), "measures is empty");
+            throw Axis.invalid(file.getValue("seeds"), "seeds must be a positive integer");
+        metrics = file.hasPath("metrics") ? List.copyOf(file.getStringList("metrics")) : DEFAULT_METRICS;
+        if (metrics.isEmpty()) throw Axis.invalid(file.getValue("metrics"), "metrics must not be empty");
         ConfigValue vary = file.hasPath("vary")
                 ? file.getValue("vary")
                 : ConfigFactory.empty().root();
-        for (ConfigValue grid : vary instanceof com.typesafe.config.ConfigList several ? several : List.of(vary)) {
-            if (!(grid instanceof ConfigObject section)) throw Values.wrong(grid, "vary must be a section, { ... }");
-            List<Values> values = new ArrayList<>();
-            leaves("", section, (key, value) -> values.add(Values.of(key, value)));
+        for (ConfigValue grid : vary instanceof ConfigList list ? list : List.of(vary)) {
+            if (!(grid instanceof ConfigObject section)) throw Axis.invalid(grid, "vary must be a section, { ... }");
+            List<Axis> axes = new ArrayList<>();
+            forEachLeaf("", section, (key, value) -> axes.add(Axis.of(key, value)));
             grids.add(new Grid(
-                    values.stream().filter(each -> !isChoice(each.key())).toList(),
-                    values.stream().filter(each -> isChoice(each.key())).toList()));
+                    axes.stream().filter(axis -> !isChoice(axis.key())).toList(),
+                    axes.stream().filter(axis -> isChoice(axis.key())).toList()));
             if (!grids.getLast()
                     .point(0)
                     .keySet()
                     .equals(grids.getFirst().point(0).keySet()))
-                throw Values.wrong(grid, "all sections of vary need the same keys");
+                throw Axis.invalid(grid, "all sections of vary need the same keys");
         }
     }
 
     /**
-     * Reads a sweep.
+     * Parses a sweep.
      *
-     * @param source the name of one in the {@link #LIBRARY}, or a file
-     * @throws IllegalArgumentException if it is wrong; one line with the place
+     * @param source a name from {@link #LIBRARY}, or a file
+     * @throws IllegalArgumentException if it is invalid; the one-line message gives the location
      */
     public static Sweep read(String source) {
         ConfigParseOptions options = ConfigParseOptions.defaults().setOriginDescription(source);
         try {
             String text = LIBRARY.contains(source) ? resource(source + ".conf") : Files.readString(Path.of(source));
             return new Sweep(source, ConfigFactory.parseString(text, options).resolve());
-        } catch (IOException missing) {
+        } catch (IOException e) {
             throw new SweepException(
-                    source + ": no such file; the library has the sweeps " + String.join(", ", LIBRARY));
-        } catch (ConfigException wrong) {
+                    source + ": no such file; built-in sweeps: " + String.join(", ", LIBRARY));
+        } catch (ConfigException e) {
             throw new SweepException(
-                    String.valueOf(wrong.getMessage()).lines().findFirst().orElse(source));
+                    String.valueOf(e.getMessage()).lines().findFirst().orElse(source));
         }
     }
 
     static String resource(String name) {
         try (InputStream in = Sweep.class.getResourceAsStream(name)) {
-            if (in == null) throw new IllegalStateException(name + " is missing from the library");
+            if (in == null) throw new IllegalStateException(name + " is missing from the class path");
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Whether a user of the library can set this; otherwise the network and the load decide it. */
+    /** Returns whether a user can tune this key, as opposed to a condition such as packet loss or load. */
     public static boolean isChoice(String key) {
         return key.equals("profile") || key.matches("(settings|rumors|state)\\..*");
     }
 
-    private interface Leaf {
-        void add(String key, ConfigValue value);
+    private interface LeafVisitor {
+        void visit(String key, ConfigValue value);
     }
 
-    /** Finds the keys below a section, in the order of the file. */
-    private static void leaves(String path, ConfigObject section, Leaf leaf) {
+    /** Visits the leaf keys below a section, in file order. */
+    private static void forEachLeaf(String path, ConfigObject section, LeafVisitor visitor) {
         section.entrySet().stream()
                 .sorted(Comparator.comparing((Map.Entry<String, ConfigValue> entry) ->
                                 entry.getValue().origin().lineNumber())
                         .thenComparing(Map.Entry::getKey))
                 .forEach(entry -> {
                     String key = path + entry.getKey();
-                    if (entry.getValue() instanceof ConfigObject inner && !Values.isRange(inner))
-                        leaves(key + ".", inner, leaf);
-                    else leaf.add(key, entry.getValue());
+                    if (entry.getValue() instanceof ConfigObject inner && !Axis.isRange(inner))
+                        forEachLeaf(key + ".", inner, visitor);
+                    else visitor.visit(key, entry.getValue());
                 });
     }
 
-    /** The keys that vary: the conditions, then the choices. */
+    /** Returns the swept keys: conditions first, then choices. */
     public List<String> keys() {
         return List.copyOf(grids.getFirst().point(0).keySet());
     }
 
-    /** What each run measures. */
-    public List<String> measures() {
-        return measures;
+    /** Returns the metrics that each run reports. */
+    public List<String> metrics() {
+        return metrics;
     }
 
-    /** The scenario's name or file. */
+    /** Returns the scenario's name or file. */
     public String scenario() {
         return scenario;
     }
 
-    /** How many runs there are: combinations, times seeds. */
+    /** Returns the number of runs: combinations times seeds. */
     public long size() {
         return grids.stream().mapToLong(Grid::size).sum() * seeds;
     }
 
-    /** Changes when the scenario or a fixed setting does, so that rows of different sweeps are never mixed. */
-    String mark() {
-        CRC32 sum = new CRC32();
-        sum.update((text + set).getBytes(StandardCharsets.UTF_8));
-        return "%08x".formatted(sum.getValue());
+    /** Returns a checksum of the scenario and the fixed settings, which keeps rows of different sweeps apart. */
+    String fingerprint() {
+        CRC32 crc = new CRC32();
+        crc.update((scenarioText + fixedSettings).getBytes(StandardCharsets.UTF_8));
+        return "%08x".formatted(crc.getValue());
     }
 
-    /** The settings of a run, without those that all runs share. Runs with the same ones differ by their seed. */
+    /** Returns a run's values of the swept keys. Runs at the same point differ only in their seed. */
     public Map<String, String> point(long run) {
         long point = run / seeds;
         for (Grid grid : grids) {
@@ -206,62 +208,62 @@ public final class Sweep {
         throw new IndexOutOfBoundsException("run " + run);
     }
 
-    /** A run, from 0 to {@link #size}. */
-    public Run run(long number) {
-        return new Run(scenario, text, settings(point(number)), number % seeds + 1, measures);
+    /** Returns the run at an index in {@code [0, size())}. */
+    public Run run(long index) {
+        return new Run(scenario, scenarioText, settings(point(index)), index % seeds + 1, metrics);
     }
 
-    /** What must be set in the scenario to repeat a point. */
+    /** Returns the scenario overrides that reproduce a point. */
     public Map<String, String> settings(Map<String, String> point) {
-        Map<String, String> all = new LinkedHashMap<>(set);
+        Map<String, String> settings = new LinkedHashMap<>(fixedSettings);
         point.forEach((key, value) -> {
-            if (!value.equals(DEFAULT)) all.put(key, value);
+            if (!value.equals(DEFAULT)) settings.put(key, value);
         });
-        return all;
+        return settings;
     }
 
     /**
-     * The processor time of all runs together, in seconds: a guess from some of them.
+     * Estimates the total CPU time in seconds from a sample of the runs.
      *
-     * @throws IllegalArgumentException if none of these can run
+     * @throws IllegalArgumentException if every sampled run is invalid
      */
-    public double seconds() {
+    public double estimatedSeconds() {
         long size = size();
-        long tried = Math.min(size, SAMPLES);
+        long samples = Math.min(size, MAX_SAMPLES);
         double sum = 0;
-        int good = 0;
-        SweepException wrong = null;
-        for (long i = 0; i < tried; i++) {
+        int validSamples = 0;
+        SweepException lastError = null;
+        for (long i = 0; i < samples; i++) {
             try {
-                sum += checked(i * size / tried, Run::seconds);
-                good++;
-            } catch (SweepException cannotRun) {
-                wrong = cannotRun;
+                sum += withRun(i * size / samples, Run::estimatedSeconds);
+                validSamples++;
+            } catch (SweepException e) {
+                lastError = e;
             }
         }
-        if (good == 0 && wrong != null) throw wrong;
-        return sum * size / good;
+        if (validSamples == 0 && lastError != null) throw lastError;
+        return sum * size / validSamples;
     }
 
     /**
-     * Reads every combination as a run would.
+     * Validates every combination.
      *
-     * @throws IllegalArgumentException if one of them cannot run; one line that names it
+     * @throws IllegalArgumentException naming the first invalid one
      */
-    public void check() {
-        for (long i = 0; i < size(); i += seeds) checked(i, Run::scenario);
-        run(0).checkMeasures();
+    public void validate() {
+        for (long i = 0; i < size(); i += seeds) withRun(i, Run::scenario);
+        run(0).checkMetrics();
     }
 
-    private <T> T checked(long number, Function<Run, T> question) {
+    private <T> T withRun(long index, Function<Run, T> action) {
         try {
-            return question.apply(run(number));
-        } catch (IllegalArgumentException wrong) {
-            Map<String, String> point = point(number);
-            // A scenario names settings as options of "sim run", and here they stand in a file.
+            return action.apply(run(index));
+        } catch (IllegalArgumentException e) {
+            Map<String, String> point = point(index);
+            // The scenario reports overrides as --set options, but here they come from the sweep file.
             throw new SweepException(source + ": "
-                    + String.valueOf(wrong.getMessage()).replaceFirst("^--set [^ ]+:\\d+: ", "")
-                    + (point.isEmpty() ? "" : " (with " + Point.words(point) + ")"));
+                    + String.valueOf(e.getMessage()).replaceFirst("^--set [^ ]+:\\d+: ", "")
+                    + (point.isEmpty() ? "" : " (with " + Point.describe(point) + ")"));
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.grapevine.cli.sweep;
 
-/** A sweep cannot run as written. The message is one line that names the place. */
+/** Thrown for an invalid sweep or result table. The one-line message gives the location. */
 public final class SweepException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 

@@ -1,3 +1,5 @@
-/** Runs a scenario with many settings and seeds, on threads or on Spark, and finds the settings that do best. */
+/**
+ * Parameter sweeps: runs a scenario over many settings and seeds, on threads or on Spark, and finds the best settings.
+ */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.cli.sweep;

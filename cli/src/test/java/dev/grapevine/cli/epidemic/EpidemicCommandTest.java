@@ -23,9 +23,9 @@ class EpidemicCommandTest {
     private final StringWriter err = new StringWriter();
 
     private int run(String options) {
-        List<String> words = new ArrayList<>(List.of("sim", "epidemic"));
-        words.addAll(List.of(options.split(" ")));
-        return Main.run(new PrintWriter(out), new PrintWriter(err), words.toArray(String[]::new));
+        List<String> args = new ArrayList<>(List.of("sim", "epidemic"));
+        args.addAll(List.of(options.split(" ")));
+        return Main.run(new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
     }
 
     private JsonNode json(String options) {
@@ -66,7 +66,7 @@ class EpidemicCommandTest {
     }
 
     @Test
-    void theDocumentHasTheFiguresOfPlainEpidemics() {
+    void jsonHasTheStatisticsOfAntiEntropy() {
         JsonNode document = json("--nodes 1e3 --exchange push --runs 50 --seed 9");
         assertThat(document.propertyNames())
                 .startsWith(
@@ -93,7 +93,7 @@ class EpidemicCommandTest {
     }
 
     @Test
-    void rumorsAlsoHaveDemersFigures() {
+    void rumorMongeringReportsDemersMetrics() {
         JsonNode document = json("--nodes 1000 --rumor feedback-counter:1 --runs 100");
         assertThat(document.get("m").doubleValue()).isBetween(1.6, 1.9);
         assertThat(document.get("tLast").doubleValue()).isBetween(15.5, 18.0);
@@ -101,14 +101,14 @@ class EpidemicCommandTest {
     }
 
     @Test
-    void theTableShowsFiguresAndTheory() {
+    void theTableComparesSimulationWithTheory() {
         assertThat(run("--nodes 1000 --runs 20")).isEqualTo(ExitCode.OK);
-        assertThat(out.toString()).contains("9.1511", "§1.3, exact", "share that knows", "█");
+        assertThat(out.toString()).contains("9.1511", "§1.3, exact", "fraction informed", "█");
     }
 
     @Test
-    void theReportNeedsNoNetwork(@TempDir Path folder) throws IOException {
-        Path page = folder.resolve("out.html");
+    void theReportIsSelfContained(@TempDir Path directory) throws IOException {
+        Path page = directory.resolve("out.html");
         assertThat(run("--nodes 500 --clock poisson --runs 30 --report " + page))
                 .isEqualTo(ExitCode.OK);
         String html = Files.readString(page);

@@ -1,3 +1,3 @@
-/** Tests of the epidemics' commands. */
+/** Tests of {@code sim epidemic}. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.cli.epidemic;

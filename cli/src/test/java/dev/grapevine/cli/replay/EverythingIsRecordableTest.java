@@ -28,10 +28,11 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * A new command that cannot be recorded would end every replay, and a new event would be compared by its class alone.
+ * Checks that every command, event and setting can be serialized. An unrecordable command would end every replay, and
+ * an unrecordable event would be compared only by its class.
  */
 class EverythingIsRecordableTest {
-    private static final Set<Class<?>> PLAIN = Set.of(
+    private static final Set<Class<?>> SCALARS = Set.of(
             String.class,
             Long.class,
             Integer.class,
@@ -46,50 +47,49 @@ class EverythingIsRecordableTest {
             KeyRing.class,
             Duration.class);
 
-    private final Set<Class<?>> seen = new HashSet<>();
-    private final List<String> wrong = new ArrayList<>();
+    private final Set<Class<?>> visited = new HashSet<>();
+    private final List<String> unrecordable = new ArrayList<>();
 
     @Test
-    void everyCommandEventAndSettingOfANodeHasAFormAsBytes() throws ClassNotFoundException {
+    void everyCommandEventAndSettingIsRecordable() throws ClassNotFoundException {
         int commands = 0;
         URL core = NodeSettings.class.getProtectionDomain().getCodeSource().getLocation();
-        for (JavaClass found : new ClassFileImporter().importUrl(core)) {
-            if (found.isInterface()) continue;
-            if (!found.isAssignableTo(Command.class) && !found.isAssignableTo(Event.class)) continue;
-            if (found.isAssignableTo(Command.class)) commands++;
-            look(Class.forName(found.getName()), found.getSimpleName());
+        for (JavaClass candidate : new ClassFileImporter().importUrl(core)) {
+            if (candidate.isInterface()) continue;
+            if (!candidate.isAssignableTo(Command.class) && !candidate.isAssignableTo(Event.class)) continue;
+            if (candidate.isAssignableTo(Command.class)) commands++;
+            visit(Class.forName(candidate.getName()), candidate.getSimpleName());
         }
         assertThat(commands)
                 .isGreaterThanOrEqualTo(NodeCommand.class.getPermittedSubclasses().length
                         + MemberCommand.class.getPermittedSubclasses().length);
-        look(NodeSettings.class, "NodeSettings");
-        assertThat(wrong).isEmpty();
+        visit(NodeSettings.class, "NodeSettings");
+        assertThat(unrecordable).isEmpty();
     }
 
-    private void look(Type type, String where) {
+    private void visit(Type type, String path) {
         switch (type) {
-            case Class<?> plain when plain.isPrimitive() || plain.isEnum() || PLAIN.contains(plain) -> {}
-            case Class<?> composed when Recordable.class.isAssignableFrom(composed) -> {}
-            case Class<?> array when array.isArray() -> look(array.getComponentType(), where);
-            case Class<?> made
-            when made.isRecord() -> {
-                if (!seen.add(made)) return;
-                for (RecordComponent each : made.getRecordComponents())
-                    look(each.getGenericType(), where + "." + each.getName());
+            case Class<?> scalar when scalar.isPrimitive() || scalar.isEnum() || SCALARS.contains(scalar) -> {}
+            case Class<?> recordable when Recordable.class.isAssignableFrom(recordable) -> {}
+            case Class<?> array when array.isArray() -> visit(array.getComponentType(), path);
+            case Class<?> recordType
+            when recordType.isRecord() -> {
+                if (!visited.add(recordType)) return;
+                for (RecordComponent component : recordType.getRecordComponents()) visit(component.getGenericType(), path + "." + component.getName());
             }
-            case Class<?> family
-            when family.isSealed() -> {
-                if (!seen.add(family)) return;
-                for (Class<?> each : family.getPermittedSubclasses()) look(each, where);
+            case Class<?> sealedType
+            when sealedType.isSealed() -> {
+                if (!visited.add(sealedType)) return;
+                for (Class<?> subclass : sealedType.getPermittedSubclasses()) visit(subclass, path);
             }
             case ParameterizedType generic
             when isCollection((Class<?>) generic.getRawType()) -> {
-                for (Type each : generic.getActualTypeArguments()) look(each, where);
+                for (Type argument : generic.getActualTypeArguments()) visit(argument, path);
             }
-            case ParameterizedType generic -> look(generic.getRawType(), where);
-            case WildcardType wildcard -> look(wildcard.getUpperBounds()[0], where);
-            case GenericArrayType array -> look(array.getGenericComponentType(), where);
-            default -> wrong.add(where + " is a " + type.getTypeName());
+            case ParameterizedType generic -> visit(generic.getRawType(), path);
+            case WildcardType wildcard -> visit(wildcard.getUpperBounds()[0], path);
+            case GenericArrayType array -> visit(array.getGenericComponentType(), path);
+            default -> unrecordable.add(path + " is a " + type.getTypeName());
         }
     }
 

@@ -16,13 +16,13 @@ class AdviseCommandTest {
                 "--nodes 2000 --loss 1% --pauses 1s --budget 2KB/s | 0 | Use the profile lan, the default",
                 "--nodes 80 --budget 0.2KB/s                       | 0 | Use the profile wan",
                 "--nodes 80 --pauses 5s                            | 0 | Use the profile wan",
-                "--nodes 2000 --budget 1B/s                        | 1 | No profile keeps the budget",
+                "--nodes 2000 --budget 1B/s                        | 1 | No profile fits the budget",
                 "--nodes 50000                                     | 1 | Simulate yours: grapevine sim run plan --seed 1"
             })
-    void theAnswerComesFromTheTable(String options, int code, String said) {
+    void theAnswerComesFromTheTable(String options, int exitCode, String expected) {
         StringWriter out = new StringWriter();
-        String[] words = ("advise " + options).split(" ");
-        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), words)).isEqualTo(code);
-        assertThat(out.toString()).contains(said);
+        String[] args = ("advise " + options).split(" ");
+        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args)).isEqualTo(exitCode);
+        assertThat(out.toString()).contains(expected);
     }
 }

@@ -30,19 +30,19 @@ class ScenarioCommandTest {
             """;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
-    private int run(String... words) {
-        List<String> all = new ArrayList<>(List.of("sim"));
-        all.addAll(List.of(words));
-        return Main.run(new PrintWriter(out), new PrintWriter(err), all.toArray(String[]::new));
+    private int run(String... args) {
+        List<String> commandLine = new ArrayList<>(List.of("sim"));
+        commandLine.addAll(List.of(args));
+        return Main.run(new PrintWriter(out), new PrintWriter(err), commandLine.toArray(String[]::new));
     }
 
     private String file(String text) throws IOException {
-        return Files.writeString(folder.resolve("mine.conf"), text).toString();
+        return Files.writeString(directory.resolve("mine.conf"), text).toString();
     }
 
     @ParameterizedTest
@@ -58,11 +58,11 @@ class ScenarioCommandTest {
                 "run swarm --set protocol=serf",
                 "run crash-ten --seed seven",
                 "run crash-ten --report /nowhere/at/all.html",
-                "hunt swarm --seeds 0",
-                "hunt swarm --seeds 5 --threads 0",
-                "hunt nonesuch --seeds 5",
+                "fuzz swarm --seeds 0",
+                "fuzz swarm --seeds 5 --threads 0",
+                "fuzz nonesuch --seeds 5",
                 "sweep nonesuch",
-                "sweep lan --at-most 20",
+                "sweep lan --max-runs 20",
                 "sweep lan --threads 0 --table target/none.csv",
                 "what-if nonesuch",
                 "trace swarm --until soon",
@@ -112,14 +112,14 @@ class ScenarioCommandTest {
         assertThat(document.get("seed").asLong()).isEqualTo(4);
         assertThat(document.get("nodes").asInt()).isEqualTo(12);
         assertThat(document.get("hash").asString()).matches("[0-9a-f]+");
-        assertThat(document.get("whole").asBoolean()).isTrue();
-        assertThat(document.get("breaches").size()).isZero();
+        assertThat(document.get("finished").asBoolean()).isTrue();
+        assertThat(document.get("violations").size()).isZero();
         assertThat(document.get("detectionPairsSeconds").get("count").asInt()).isEqualTo(20);
         for (String quantile : List.of("median", "p99", "p999"))
             assertThat(document.get("detectionAllSeconds").get(quantile).asDouble())
                     .isPositive();
-        for (String share : List.of("mean", "p99", "max"))
-            assertThat(document.get("bytesPerNodePerSecond").get(share).asDouble())
+        for (String statistic : List.of("mean", "p99", "max"))
+            assertThat(document.get("bytesPerNodePerSecond").get(statistic).asDouble())
                     .isPositive();
     }
 
@@ -127,11 +127,11 @@ class ScenarioCommandTest {
     void aReportChangesNothingInTheRun() throws IOException {
         String source = file(SMALL);
         run("run", source, "--json");
-        String without = hash();
+        String hashWithoutReport = hash();
         out.getBuffer().setLength(0);
-        run("run", source, "--json", "--report", folder.resolve("out.html").toString());
-        assertThat(hash()).isEqualTo(without);
-        assertThat(folder.resolve("out.html")).content().contains("Infection curve", "Load per node", "Spread");
+        run("run", source, "--json", "--report", directory.resolve("out.html").toString());
+        assertThat(hash()).isEqualTo(hashWithoutReport);
+        assertThat(directory.resolve("out.html")).content().contains("Infection curve", "Load per node", "Spread");
     }
 
     private String hash() {
@@ -139,43 +139,43 @@ class ScenarioCommandTest {
     }
 
     @Test
-    void aBrokenRuleFailsAndIsNamed() throws IOException {
+    void aViolationFailsTheRunAndIsNamed() throws IOException {
         assertThat(run("run", file(SMALL), "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("BROKEN converged-within", "Again: grapevine sim run");
+        assertThat(out.toString()).contains("VIOLATED converged-within", "Again: grapevine sim run");
     }
 
     @Test
-    void aHuntFindsAFailureShrinksItAndPrintsHowToReplayIt() throws IOException {
+    void fuzzFindsAndShrinksAFailureAndPrintsHowToReproduceIt() throws IOException {
         String source = file(SMALL);
-        assertThat(run("hunt", source, "--seeds", "3", "--threads", "2", "--set", "expect.converged-within=1ms"))
+        assertThat(run("fuzz", source, "--seeds", "3", "--threads", "2", "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("Seed 1 breaks a rule", "BROKEN converged-within");
-        String again = out.toString()
+        assertThat(out.toString()).contains("Seed 1 violates an invariant", "VIOLATED converged-within");
+        String reproduction = out.toString()
                 .lines()
                 .filter(line -> line.startsWith("Again: "))
                 .findFirst()
                 .orElseThrow();
-        assertThat(again).contains("--seed 1", "--nodes", "without=");
-        // The command that was printed breaks the same rule.
-        List<String> words = new ArrayList<>(
-                List.of(again.substring("Again: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
-        words.set(0, "run");
-        words.add(1, source);
-        words.replaceAll(word -> word.replace("'", ""));
+        assertThat(reproduction).contains("--seed 1", "--nodes", "without=");
+        // The printed command reproduces the violation.
+        List<String> args = new ArrayList<>(
+                List.of(reproduction.substring("Again: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
+        args.set(0, "run");
+        args.add(1, source);
+        args.replaceAll(word -> word.replace("'", ""));
         out.getBuffer().setLength(0);
-        assertThat(run(words.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("BROKEN converged-within");
+        assertThat(run(args.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("VIOLATED converged-within");
     }
 
     @Test
-    void aHuntThatFindsNothingSaysSo() throws IOException {
-        assertThat(run("hunt", file(SMALL), "--seeds", "2")).isEqualTo(ExitCode.OK);
-        assertThat(out.toString()).contains("2 seeds", "No rule was broken.");
+    void fuzzReportsWhenNoSeedFails() throws IOException {
+        assertThat(run("fuzz", file(SMALL), "--seeds", "2")).isEqualTo(ExitCode.OK);
+        assertThat(out.toString()).contains("2 seeds", "No invariant was violated.");
     }
 
     @Test
-    void aTranscriptShowsOneNodeUntilAMoment() throws IOException {
+    void traceFiltersByNodeAndTime() throws IOException {
         assertThat(run("trace", file(SMALL), "--seed", "1", "--until", "3", "--node", "2"))
                 .isEqualTo(ExitCode.OK);
         assertThat(out.toString().lines())

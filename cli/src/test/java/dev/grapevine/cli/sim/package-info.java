@@ -1,3 +1,3 @@
-/** The commands that run scenarios. */
+/** Tests of the scenario commands. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.cli.sim;

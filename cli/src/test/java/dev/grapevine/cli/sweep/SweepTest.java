@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
-import org.apache.spark.SparkEnv;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SweepTest {
-    private static final String SMALL = """
+    static final String SMALL = """
         scenario = plan
         set { duration = 12s }
         vary { nodes = [7, 12], settings.probe-interval = [500ms, 1s] }
@@ -28,10 +27,10 @@ class SweepTest {
         """;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Sweep sweep(String text) throws IOException {
-        return Sweep.read(Files.writeString(folder.resolve("mine.conf"), text).toString());
+        return Sweep.read(Files.writeString(directory.resolve("mine.conf"), text).toString());
     }
 
     @ParameterizedTest(name = "{0}")
@@ -39,7 +38,7 @@ class SweepTest {
             delimiter = '|',
             value = {
                 "[1s, 2s]                                  | 1s 2s",
-                "{ from = 500ms, to = 4s, times = 2 }      | 500ms 1s 2s 4s",
+                "{ from = 500ms, to = 4s, factor = 2 }     | 500ms 1s 2s 4s",
                 "{ from = 0, to = 1s, step = 400ms }       | 0s 400ms 800ms",
                 "{ from = 250us, to = 1ms, step = 250us }  | 250us 500us 750us 1ms",
                 "1s                                        | 1s"
@@ -56,50 +55,50 @@ class SweepTest {
             delimiter = '|',
             value = {
                 "vary { nodes = [] }                                | nodes has no values",
-                "vary { nodes = [5, 5] }                            | nodes has a value twice",
+                "vary { nodes = [5, 5] }                            | nodes has a duplicate value",
                 "vary { nodes = { from = 9, to = 5 } }              | nodes is an empty range",
-                "vary { nodes = { from = 5, to = 9, step = 0 } }    | a range without end",
+                "vary { nodes = { from = 5, to = 9, step = 0 } }    | an endless range",
                 "vary { nodes = { from = 5, to = 9s } }             | the same kind of unit",
                 "vary { settings.prob = [1s] }                      | unknown key settings.prob",
                 "vary { let.pauses = [1s] }                         | no value let.pauses",
-                "vary { let.pause = [1s, 1000ms] }                  | let.pause has a value twice",
-                "vary { nodes = { from = 5 } }                      | the range lacks to",
+                "vary { let.pause = [1s, 1000ms] }                  | let.pause has a duplicate value",
+                "vary { nodes = { from = 5 } }                      | the range is missing to",
                 "vary { nodes = [9, 3] }                            | only 3 nodes (with nodes 3)",
-                "measures = []                                      | measures is empty",
-                "measures = [speed]                                 | unknown measure speed: known are detectionFirst",
-                "measures = [detectionAllSeconds]                   | unknown measure detectionAllSeconds: known",
-                "measures = [memberEvents.joined, seedShare.max]    | unknown measure seedShare.max",
-                "seeds = 1.5                                        | a whole number, at least 1",
+                "metrics = []                                       | metrics must not be empty",
+                "metrics = [speed]                                  | unknown metric speed: expected one of detectionFirst",
+                "metrics = [detectionAllSeconds]                    | unknown metric detectionAllSeconds: expected",
+                "metrics = [memberEvents.joined, seedShare.max]     | unknown metric seedShare.max",
+                "seeds = 1.5                                        | a positive integer",
                 "vary { network.loss = [2] }                        | network.loss is 2",
                 "vary = [{ nodes = 5 }, { network.loss = 0 }]       | the same keys",
                 "varies { nodes = [5] }                             | unknown key varies",
-                "seeds = 0                                          | a whole number, at least 1",
+                "seeds = 0                                          | a positive integer",
                 "scenario = nonesuch                                | no such scenario"
             })
-    void aWrongSweepIsRefusedBeforeAnythingRuns(String text, String why) {
-        assertThatThrownBy(() -> sweep(text).check())
+    void anInvalidSweepIsRejectedBeforeAnythingRuns(String text, String message) {
+        assertThatThrownBy(() -> sweep(text).validate())
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(message);
     }
 
     @Test
-    void aHugeSweepIsCountedAndTimedWithoutListingIt() throws IOException {
+    void aHugeSweepIsCountedAndEstimatedLazily() throws IOException {
         Sweep sweep =
                 sweep("vary { let.pause = { from = 1us, to = 1s, step = 1us }, settings.gossip-fanout = [1, 2] }");
         assertThat(sweep.size()).isEqualTo(1_000_000L * 3 * 3); // two choices and the default, three seeds
-        assertThat(sweep.seconds()).isGreaterThan(86_400);
+        assertThat(sweep.estimatedSeconds()).isGreaterThan(86_400);
     }
 
-    /** Threads that stop after some results, and note the order in which runs begin. */
-    private record Watched(int most, List<Run> begun) implements Engine {
+    /** An engine that finishes only the first {@code limit} runs and records the order in which they were submitted. */
+    private record LimitedEngine(int limit, List<Run> submitted) implements Engine {
         @Override
-        public void run(List<Run> runs, BooleanSupplier stop, Taker taker) {
-            begun.addAll(runs);
-            new Threads(1).run(runs.subList(0, Math.min(most, runs.size())), stop, taker);
+        public void run(List<Run> runs, BooleanSupplier cancelled, ResultListener listener) {
+            submitted.addAll(runs);
+            new ThreadEngine(1).run(runs.subList(0, Math.min(limit, runs.size())), cancelled, listener);
         }
 
         @Override
-        public int width() {
+        public int parallelism() {
             return 1;
         }
 
@@ -108,88 +107,74 @@ class SweepTest {
     }
 
     @Test
-    void aStoppedSweepGoesOnAndEndsWithTheSameTableAsOneOnSpark() throws IOException {
+    void anInterruptedSweepResumesAndEndsWithTheSameTable() throws IOException {
         Sweep sweep = sweep(SMALL);
-        Path stopped = folder.resolve("stopped.csv");
-        List<Run> begun = new ArrayList<>();
-        new Table(sweep, stopped).fill(new Watched(2, begun), () -> false, seconds -> {});
-        assertThat(begun)
+        Path interrupted = directory.resolve("stopped.csv");
+        List<Run> submitted = new ArrayList<>();
+        new ResultTable(sweep, interrupted).fill(new LimitedEngine(2, submitted), () -> false, seconds -> {});
+        assertThat(submitted)
                 .extracting(run -> run.settings().get("nodes"))
                 .isSortedAccordingTo((a, b) -> b.length() - a.length());
-        Files.writeString(stopped, Files.readString(stopped) + "a line that was cut o");
+        Files.writeString(interrupted, Files.readString(interrupted) + "a line that was cut o");
 
-        Table again = new Table(sweep, stopped);
-        assertThat(again.missing()).hasSize(6 - 2);
-        begun.clear();
-        again.fill(new Watched(99, begun), () -> false, seconds -> {});
-        assertThat(begun).hasSize(6 - 2);
+        ResultTable resumed = new ResultTable(sweep, interrupted);
+        assertThat(resumed.missing()).hasSize(6 - 2);
+        submitted.clear();
+        resumed.fill(new LimitedEngine(99, submitted), () -> false, seconds -> {});
+        assertThat(submitted).hasSize(6 - 2);
 
-        Path spark = folder.resolve("spark.csv");
-        try (Engine engine = new Spark("local[2]")) {
-            assertThat(SparkEnv.get().rpcEnv().address().host())
-                    .as("no other computer reaches it")
-                    .isEqualTo("127.0.0.1");
-            new Table(sweep, spark).fill(engine, () -> false, seconds -> {});
-            assertThat(Seeds.firstBroken(
-                            engine,
-                            "plan",
-                            Map.of("nodes", "6", "duration", "9s", "expect.detect-p999", "1s"),
-                            3,
-                            2,
-                            () -> false,
-                            () -> {}))
-                    .hasValue(3);
-        }
-        assertThat(spark).hasSameTextualContentAs(stopped);
+        Path uninterrupted = directory.resolve("uninterrupted.csv");
+        new ResultTable(sweep, uninterrupted).fill(new ThreadEngine(2), () -> false, seconds -> {});
+        assertThat(interrupted).hasSameBinaryContentAs(uninterrupted);
     }
 
     @Test
     void aRunThatFailsIsKeptWithItsSeed() throws IOException {
         Sweep sweep = sweep("set { nodes = 8, duration = 9s }, vary { expect.detect-median = [1ns, 30s] }, seeds = 2");
-        Table table = new Table(sweep, folder.resolve("t.csv"));
-        table.fill(new Threads(2), () -> false, seconds -> {});
+        ResultTable table = new ResultTable(sweep, directory.resolve("t.csv"));
+        table.fill(new ThreadEngine(2), () -> false, seconds -> {});
         List<Point> points = table.points();
-        assertThat(points.getFirst().broken())
+        assertThat(points.getFirst().failures())
                 .containsOnlyKeys(1L, 2L)
-                .allSatisfy((seed, why) -> assertThat(why).startsWith("detect-median"));
-        assertThat(points.getLast().broken()).isEmpty();
+                .allSatisfy((seed, message) -> assertThat(message).startsWith("detect-median"));
+        assertThat(points.getLast().failures()).isEmpty();
     }
 
     @Test
-    void theRowsOfAnotherSweepAreRefused() throws IOException {
-        Path table = folder.resolve("t.csv");
-        new Table(sweep("set { nodes = 6, duration = 7s }, seeds = 1"), table)
-                .fill(new Threads(1), () -> false, seconds -> {});
-        assertThatThrownBy(() -> new Table(sweep("set { nodes = 7, duration = 7s }, seeds = 1"), table))
-                .hasMessageContaining("another sweep");
+    void theTableOfAnotherSweepIsRejected() throws IOException {
+        Path table = directory.resolve("t.csv");
+        new ResultTable(sweep("set { nodes = 6, duration = 7s }, seeds = 1"), table)
+                .fill(new ThreadEngine(1), () -> false, seconds -> {});
+        assertThatThrownBy(() -> new ResultTable(sweep("set { nodes = 7, duration = 7s }, seeds = 1"), table))
+                .hasMessageContaining("not a result table of this sweep");
     }
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"my notes", "my notes\n", "sweep,seed\n"})
-    void aFileThatHoldsNoTableStaysAsItIs(String text) throws IOException {
-        Path notes = Files.writeString(folder.resolve("notes.txt"), text);
-        assertThatThrownBy(() -> new Table(sweep("seeds = 1"), notes)).hasMessageContaining("another sweep, or none");
+    void anUnrelatedFileIsLeftUntouched(String text) throws IOException {
+        Path notes = Files.writeString(directory.resolve("notes.txt"), text);
+        assertThatThrownBy(() -> new ResultTable(sweep("seeds = 1"), notes)).hasMessageContaining("not a result table of this sweep");
         assertThat(notes).hasContent(text);
     }
 
-    private static Point point(String probe, double seconds, double bytes, double mistakes) {
-        Map<String, Point.Spread> values = new LinkedHashMap<>();
-        values.put("speed", new Point.Spread(seconds, seconds, seconds));
-        values.put("cost", new Point.Spread(bytes, bytes, bytes));
-        values.put("mistakes", new Point.Spread(mistakes, mistakes, mistakes));
+    private static Point point(String probe, double seconds, double bytes, double errors) {
+        Map<String, Point.Stats> values = new LinkedHashMap<>();
+        values.put("speed", new Point.Stats(seconds, seconds, seconds));
+        values.put("cost", new Point.Stats(bytes, bytes, bytes));
+        values.put("errors", new Point.Stats(errors, errors, errors));
         return new Point(Map.of("settings.probe-interval", probe), values, 1, Map.of());
     }
 
     @Test
-    void theFrontierHasWhatNothingBeatsAndAdviceNeverBuysSpeedWithMistakes() {
-        Point usual = point(Sweep.DEFAULT, 4, 200, 0);
-        Point hasty = point("1", 1, 200, 3);
+    void theFrontierIsParetoOptimalAndAdviceNeverAddsErrors() {
+        Point baseline = point(Sweep.DEFAULT, 4, 200, 0);
+        Point errorProne = point("1", 1, 200, 3);
         Point good = point("2", 3, 190, 0);
         Point cheap = point("3", 9, 100, 0);
-        Point bad = point("4", 9, 300, 0);
-        List<Point> all = List.of(usual, hasty, good, cheap, bad);
-        assertThat(Point.frontier(all)).containsExactly(hasty, good, cheap);
-        assertThat(Point.fastest(all, 200, usual)).hasValue(good);
-        assertThat(Point.cheapest(all, 4, usual)).hasValue(good);
+        Point dominated = point("4", 9, 300, 0);
+        List<Point> all = List.of(baseline, errorProne, good, cheap, dominated);
+        assertThat(Point.frontier(all)).containsExactly(errorProne, good, cheap);
+        assertThat(Point.fastest(all, 200, baseline)).hasValue(good);
+        assertThat(Point.cheapest(all, 4, baseline)).hasValue(good);
     }
 }

@@ -11,15 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.UnaryOperator; import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** Changes recordings in ways that no checksum notices. */
-final class Segments {
-    private static final int FRAME = 8;
-    private static final int DATAGRAM = 1;
+/** Modifies recording segments while keeping their checksums valid. */
+final class SegmentEditor {
+    private static final int FRAME_HEADER_BYTES = 8;
+    private static final int DATAGRAM_KIND = 1;
 
-    private Segments() {}
+    private SegmentEditor() {}
 
     static List<Path> files(Path folder) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
@@ -27,43 +27,43 @@ final class Segments {
         }
     }
 
-    /** Where each record starts. */
-    static List<Integer> starts(byte[] segment) {
-        List<Integer> starts = new ArrayList<>();
-        for (int at = 8; at < segment.length; at += FRAME + length(segment, at)) starts.add(at);
-        return starts;
+    /** Returns the offset of each record. */
+    static List<Integer> recordOffsets(byte[] segment) {
+        List<Integer> offsets = new ArrayList<>();
+        for (int offset = 8; offset < segment.length; offset += FRAME_HEADER_BYTES + length(segment, offset)) offsets.add(offset);
+        return offsets;
     }
 
-    private static int length(byte[] segment, int at) {
-        return ByteBuffer.wrap(segment).getInt(at) >>> 8;
+    private static int length(byte[] segment, int offset) {
+        return ByteBuffer.wrap(segment).getInt(offset) >>> 8;
     }
 
-    private static void mend(byte[] segment, int at) {
+    private static void updateChecksum(byte[] segment, int offset) {
         CRC32C crc = new CRC32C();
-        crc.update(segment, at + FRAME, length(segment, at));
-        ByteBuffer.wrap(segment).putInt(at + 4, (int) crc.getValue());
+        crc.update(segment, offset + FRAME_HEADER_BYTES, length(segment, offset));
+        ByteBuffer.wrap(segment).putInt(offset + 4, (int) crc.getValue());
     }
 
-    /** Flips a bit in the first datagram from input {@code from} on that had an effect; returns its number. */
-    static long spoilADatagramThatMattered(Path file, int from) throws IOException {
+    /** Flips a bit in the first datagram at or after input {@code from} that had an effect, and returns its index. */
+    static long corruptDatagramWithEffects(Path file, int from) throws IOException {
         byte[] segment = Files.readAllBytes(file);
-        EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "it", KeyFinder.NONE);
-        long number = -1;
+        EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "segment", KeyFinder.NONE);
+        long inputIndex = -1;
         while (true) {
-            int at = decoder.offset();
+            int offset = decoder.offset();
             Entry entry = decoder.next();
             if (!(entry instanceof Entry.Handled handled)) {
                 if (entry == null) throw new IllegalStateException("no such datagram");
                 continue;
             }
-            number++;
-            if (segment[at + FRAME] != DATAGRAM
-                    || number < from
+            inputIndex++;
+            if (segment[offset + FRAME_HEADER_BYTES] != DATAGRAM_KIND
+                    || inputIndex < from
                     || handled.result().effects().length == 0) continue;
-            segment[at + FRAME + 20] ^= 4; // kind, time and address stand before the packet
-            mend(segment, at);
+            segment[offset + FRAME_HEADER_BYTES + 20] ^= 4; // skip the kind, time and address
+            updateChecksum(segment, offset);
             Files.write(file, segment);
-            return number;
+            return inputIndex;
         }
     }
 
@@ -78,8 +78,8 @@ final class Segments {
         });
     }
 
-    static void pretendFirstInput(Path file, long number) throws IOException {
-        replaceHeader(file, old -> header(old, number, old.seed(), old.settings()));
+    static void changeFirstInput(Path file, long inputIndex) throws IOException {
+        replaceHeader(file, old -> header(old, inputIndex, old.seed(), old.settings()));
     }
 
     private static Entry.Header header(Entry.Header old, long firstInput, long seed, byte[] settings) {
@@ -94,10 +94,10 @@ final class Segments {
                 settings);
     }
 
-    private static void replaceHeader(Path file, java.util.function.UnaryOperator<Entry.Header> change)
+    private static void replaceHeader(Path file, UnaryOperator<Entry.Header> change)
             throws IOException {
         byte[] segment = Files.readAllBytes(file);
-        EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "it", KeyFinder.NONE);
+        EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "segment", KeyFinder.NONE);
         Entry.Header old = (Entry.Header) decoder.next();
         ByteBuffer header = new EntryEncoder().header(change.apply(old));
         ByteBuffer changed = ByteBuffer.allocate(8 + header.remaining() + segment.length - decoder.offset());

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Member; import dev.grapevine.membership.Status;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.rumor.Rumor;
@@ -32,11 +32,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * One cluster on real sockets. All its nodes use one clock, so the test knows the true times and can compare the
- * alignment with them.
+ * Records one cluster on real sockets and replays it. Its nodes share a clock, so the test can check the clock
+ * alignment against the true times.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class ClusterReplayTest {
+class ClusterReplayIT {
     private static final int NODES = 6;
 
     private Path directory;
@@ -47,13 +47,13 @@ class ClusterReplayTest {
     @BeforeAll
     void record(@TempDir Path directory) throws Exception {
         this.directory = directory;
-        Duration patience = Duration.ofSeconds(30);
+        Duration timeout = Duration.ofSeconds(30);
         List<Grapevine> nodes = new ArrayList<>();
-        CountDownLatch all = new CountDownLatch(NODES);
+        CountDownLatch allReceived = new CountDownLatch(NODES);
         try {
             for (int i = 0; i < NODES; i++) {
                 String name = "node-" + i;
-                // With these probes, two of three runs end within a quarter of a second after the crash.
+                // With this interval, two of three runs end within 250 ms of the crash.
                 var builder = Grapevine.builder(name)
                         .profile(Profile.LOCAL)
                         .probeInterval(Duration.ofMillis(160))
@@ -62,19 +62,19 @@ class ClusterReplayTest {
                 nodes.add(builder.start(node -> node.listen(event -> {
                     if (!(event instanceof Rumor rumor)) return;
                     received.put(name, rumor);
-                    all.countDown();
+                    allReceived.countDown();
                 })));
                 startNanos.add(nodes.getLast().startNanos());
             }
-            for (Grapevine node : nodes) node.awaitMembers(NODES, patience);
+            for (Grapevine node : nodes) node.awaitMembers(NODES, timeout);
             nodes.get(2).gossip("a rumor").join();
-            assertThat(all.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(allReceived.await(30, TimeUnit.SECONDS)).isTrue();
             nodes.get(5).kill();
             for (Grapevine node : nodes.subList(0, 5))
                 node.awaitMembers(
                         members -> members.stream()
-                                .anyMatch(each -> each.name().equals("node-5") && each.status() == Status.FAILED),
-                        patience);
+                                .anyMatch(member -> member.name().equals("node-5") && member.status() == Status.FAILED),
+                        timeout);
         } finally {
             for (Grapevine node : nodes) node.kill();
         }
@@ -88,57 +88,57 @@ class ClusterReplayTest {
             assertThat(node.closedCleanly()).isTrue();
         });
         assertThat(replay.nodes())
-                .as("the nodes that ran to the end, whenever each had its last input")
+                .as("nodes that ran to the end, regardless of their last input")
                 .filteredOn(node -> node.endNanos() == replay.endNanos())
                 .isEqualTo(replay.nodes().subList(0, 5));
         assertThat(replay.matched()).isBetween(replay.sent() / 2, replay.sent());
     }
 
     @Test
-    void theSameDayCanBeSimulatedWithMoreNodes() {
+    void whatIfSimulatesTheRecordingWithMoreNodes() {
         StringWriter out = new StringWriter();
-        String[] words = {
+        String[] args = {
             "sim", "what-if", directory.toString(), "--nodes", "x3", "--set", "probe.interval=1s", "--json"
         };
-        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), words)).isZero();
+        assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args)).isZero();
         JsonNode result = JsonMapper.builder().build().readTree(out.toString());
         assertThat(result.get("nodes").asInt()).isEqualTo(NODES);
         assertThat(result.get("simulatedNodes").asInt()).isEqualTo(3 * NODES);
         assertThat(result.get("scenario").asString())
                 .containsOnlyOnce("kind = crash")
                 .contains("hosts = 3");
-        assertThat(result.get("days"))
+        assertThat(result.get("variants"))
                 .hasSize(3)
                 .allSatisfy(
-                        day -> assertThat(day.get("secondsUntilAllKnewOfACrash").asDouble())
+                        variant -> assertThat(variant.get("detectionSeconds").asDouble())
                                 .isPositive());
     }
 
     @Test
-    void timesAreRightWithinTheStatedUncertainty() {
+    void clocksAreAlignedWithinTheStatedUncertainty() {
         for (int i = 0; i < NODES; i++) {
             ClusterReplay.Node node = replay.nodes().get(i);
             ClusterReplay.Node first = replay.nodes().getFirst();
-            long truth = startNanos.get(i) - startNanos.getFirst();
-            long found = node.startNanos() - first.startNanos();
+            long actualOffset = startNanos.get(i) - startNanos.getFirst();
+            long estimatedOffset = node.startNanos() - first.startNanos();
             assertThat(node.uncertaintyNanos()).isLessThan(1_000_000_000L);
-            assertThat(Math.abs(found - truth)).isLessThanOrEqualTo(node.uncertaintyNanos() + 1);
+            assertThat(Math.abs(estimatedOffset - actualOffset)).isLessThanOrEqualTo(node.uncertaintyNanos() + 1);
         }
         assertThat(replay.minLatencyNanos()).isGreaterThan(-1_000_000_000L);
     }
 
     @Test
-    void theRouteOfTheRumorMatchesTheNodesEvents() {
-        List<ClusterReplay.RumorTrace> routes = replay.rumorTraces();
-        assertThat(routes).hasSize(1);
-        ClusterReplay.RumorTrace route = routes.getFirst();
-        assertThat(route.origin()).isEqualTo("node-2");
-        assertThat(route.deliveries()).hasSize(NODES);
-        for (ClusterReplay.Delivery each : route.deliveries()) {
-            Rumor delivered = received.get(replay.nodes().get(each.node()).name());
-            assertThat(each.hops()).isEqualTo(delivered.hops());
+    void theRumorTraceMatchesTheNodesEvents() {
+        List<ClusterReplay.RumorTrace> traces = replay.rumorTraces();
+        assertThat(traces).hasSize(1);
+        ClusterReplay.RumorTrace trace = traces.getFirst();
+        assertThat(trace.origin()).isEqualTo("node-2");
+        assertThat(trace.deliveries()).hasSize(NODES);
+        for (ClusterReplay.Delivery delivery : trace.deliveries()) {
+            Rumor delivered = received.get(replay.nodes().get(delivery.node()).name());
+            assertThat(delivery.hops()).isEqualTo(delivered.hops());
             if (delivered.hops() > 0)
-                assertThat(replay.nodes().get(each.from()).address()).isEqualTo(delivered.from());
+                assertThat(replay.nodes().get(delivery.from()).address()).isEqualTo(delivered.from());
         }
     }
 
@@ -147,37 +147,37 @@ class ClusterReplayTest {
         List<ClusterReplay.Change> changes = replay.changes();
         for (int step = 0; step <= 10; step++) {
             long at = replay.endNanos() * step / 10;
-            List<Map<String, dev.grapevine.membership.Member>> views = new ArrayList<>(replay.membersAt(at));
+            List<Map<String, Member>> views = new ArrayList<>(replay.membersAt(at));
             for (int i = 0; i < NODES; i++) {
                 if (views.get(i) == null) continue;
-                Map<String, Status> reported = new HashMap<>(); // from the events alone
+                Map<String, Status> reported = new HashMap<>(); // rebuilt from the events
                 for (ClusterReplay.Change change : changes) {
                     if (change.observer() != i || change.atNanos() > at) continue;
                     if (change.status() == null) reported.remove(change.member());
                     else reported.put(change.member(), change.status());
                 }
-                Map<String, Status> held = new HashMap<>();
-                views.get(i).forEach((name, member) -> held.put(name, member.status()));
-                assertThat(held).isEqualTo(reported);
+                Map<String, Status> replayed = new HashMap<>();
+                views.get(i).forEach((name, member) -> replayed.put(name, member.status()));
+                assertThat(replayed).isEqualTo(reported);
             }
         }
     }
 
-    private static int run(StringWriter said, String... arguments) {
-        PrintWriter out = new PrintWriter(said);
+    private static int run(StringWriter output, String... arguments) {
+        PrintWriter out = new PrintWriter(output);
         return Main.run(out, out, arguments);
     }
 
     @Test
-    void theCommandShowsTheClusterToPeopleAndToPrograms() throws Exception {
+    void theCommandPrintsTheClusterAsTextAndJson() throws Exception {
         StringWriter text = new StringWriter();
         assertThat(run(text, "replay", directory.toString())).isZero();
         assertThat(text.toString())
                 .contains("Cluster default at ")
-                .contains("Every node did the same again, byte for byte")
+                .contains("Every node's replay matches its recording byte for byte")
                 .containsPattern("(  node-[0-4] A A A A A F\\R){5}")
                 .contains("  node-5 stopped at ")
-                .contains("of node-2, 7 bytes: at 6 of 6 nodes");
+                .contains("of node-2, 7 bytes: reached 6 of 6 nodes");
         StringWriter json = new StringWriter();
         assertThat(run(json, "replay", directory.toString(), "--until", "0", "--json"))
                 .isZero();
@@ -188,37 +188,37 @@ class ClusterReplayTest {
     }
 
     @Test
-    void thePageHoldsItsDataAndNeedsNothingElse() throws Exception {
+    void theReportIsSelfContained() throws Exception {
         Path page = directory.resolve("page.html");
-        StringWriter said = new StringWriter();
-        assertThat(run(said, "replay", directory.toString(), "--report", page.toString()))
+        StringWriter output = new StringWriter();
+        assertThat(run(output, "replay", directory.toString(), "--report", page.toString()))
                 .isZero();
         String html = Files.readString(page);
         Files.delete(page);
         int start = html.indexOf("application/json\">") + "application/json\">".length();
         String data = html.substring(start, html.indexOf("</script>", start));
-        JsonNode read = JsonMapper.builder().build().readTree(data).get(0);
-        assertThat(read.get("nodes")).hasSize(NODES);
-        assertThat(read.get("rumors").get(0).get("heard")).hasSize(NODES);
-        assertThat(read.get("changes").size()).isGreaterThanOrEqualTo(NODES * NODES);
+        JsonNode parsed = JsonMapper.builder().build().readTree(data).get(0);
+        assertThat(parsed.get("nodes")).hasSize(NODES);
+        assertThat(parsed.get("rumors").get(0).get("deliveries")).hasSize(NODES);
+        assertThat(parsed.get("changes").size()).isGreaterThanOrEqualTo(NODES * NODES);
         assertThat(html).doesNotContain("<link", "src=", "@import", "import(", "fetch(");
     }
 
     @Test
-    void theCommandStopsAtAnEventAndSaysWhy() throws Exception {
+    void theCommandStopsAtAnEventAndPrintsTheEvidence() throws Exception {
         Path folder = replay.nodes().getFirst().folder();
         StringWriter text = new StringWriter();
         assertThat(run(text, "replay", folder.toString(), "--break", "failed:node-5"))
                 .isZero();
         assertThat(text.toString())
-                .contains("The same, byte for byte, up to here")
+                .contains("Matches byte for byte up to here")
                 .containsPattern("stopped +at input #")
                 .contains("node-5 failed")
                 .contains("reported by node-");
-        StringWriter never = new StringWriter();
-        assertThat(run(never, "replay", folder.toString(), "--break", "failed:node-9"))
+        StringWriter unmatched = new StringWriter();
+        assertThat(run(unmatched, "replay", folder.toString(), "--break", "failed:node-9"))
                 .isEqualTo(1);
-        assertThat(never.toString()).contains("no event called failed:node-9 happened; these did: [failed, joined");
+        assertThat(unmatched.toString()).contains("no event matches failed:node-9; recorded events: [failed, joined");
         StringWriter listed = new StringWriter();
         assertThat(run(listed, "replay", folder.toString(), "--list", "--until", "0.2"))
                 .isZero();
@@ -227,17 +227,17 @@ class ClusterReplayTest {
 
     @Test
     void badInputPrintsOneClearLine() throws Exception {
-        StringWriter said = new StringWriter();
-        assertThat(run(said, "replay")).isEqualTo(2);
-        assertThat(run(said, "replay", directory.resolve("none").toString())).isEqualTo(2);
-        assertThat(run(said, "replay", directory.toString(), "--until", "-1")).isEqualTo(2);
-        assertThat(run(said, "replay", directory.toString(), "--list")).isEqualTo(2);
+        StringWriter output = new StringWriter();
+        assertThat(run(output, "replay")).isEqualTo(2);
+        assertThat(run(output, "replay", directory.resolve("none").toString())).isEqualTo(2);
+        assertThat(run(output, "replay", directory.toString(), "--until", "-1")).isEqualTo(2);
+        assertThat(run(output, "replay", directory.toString(), "--list")).isEqualTo(2);
         Path text = Files.writeString(directory.resolve("words.gvr"), "these are words");
-        assertThat(run(said, "replay", text.toString())).isEqualTo(2);
+        assertThat(run(output, "replay", text.toString())).isEqualTo(2);
         Files.delete(text);
-        assertThat(said.toString().lines().toList())
+        assertThat(output.toString().lines().toList())
                 .hasSize(5)
-                .anyMatch(line -> line.contains("are for one node, such as"))
+                .anyMatch(line -> line.contains("need a single recording, such as"))
                 .anyMatch(line -> line.contains("none does not exist"))
                 .anyMatch(line -> line.contains("words.gvr is not a recording"));
         assertThatThrownBy(() -> ClusterReplay.of(Files.createDirectory(directory.resolve("empty")), KeyFinder.NONE))

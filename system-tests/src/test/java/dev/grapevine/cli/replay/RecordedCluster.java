@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
+import java.util.concurrent.CountDownLatch; import java.util.concurrent.TimeUnit; import java.util.function.UnaryOperator;
 
-/** Records a cluster on real sockets in which a little of everything happens. */
+/** Records a cluster on real sockets that exercises most features. */
 final class RecordedCluster {
     static final byte[] KEY = new byte[32];
     static final byte[] NEW_KEY = new byte[32];
@@ -24,30 +24,30 @@ final class RecordedCluster {
 
     private RecordedCluster() {}
 
-    /** Joins, rumors small and large, tags, keys, a node that is killed and found dead, one that leaves. */
-    static void run(UnaryOperator<Grapevine.Builder> recording, boolean sealed, int nodes) {
-        Duration patience = Duration.ofSeconds(30);
+    /** Runs joins, small and large rumors, a tag change, key rotation, a crash and a graceful leave. */
+    static void run(UnaryOperator<Grapevine.Builder> configure, boolean encrypted, int nodes) {
+        Duration timeout = Duration.ofSeconds(30);
         List<Grapevine> cluster = new ArrayList<>();
         try {
             for (int i = 0; i < nodes; i++) {
-                Grapevine.Builder builder = recording.apply(
+                Grapevine.Builder builder = configure.apply(
                         Grapevine.builder("node-" + i).cluster("recorded").profile(Profile.LOCAL));
-                if (sealed) builder.encryptionKey(KEY);
+                if (encrypted) builder.encryptionKey(KEY);
                 if (i > 0) builder.seeds("localhost:" + cluster.getFirst().port());
                 cluster.add(builder.start());
             }
-            for (Grapevine node : cluster) node.awaitMembers(nodes, patience);
-            List<java.util.concurrent.CountDownLatch> receipts = new ArrayList<>();
+            for (Grapevine node : cluster) node.awaitMembers(nodes, timeout);
+            List<CountDownLatch> receipts = new ArrayList<>();
             for (Grapevine node : cluster) {
-                var latch = new java.util.concurrent.CountDownLatch(2);
+                var latch = new CountDownLatch(2);
                 node.onRumor(rumor -> latch.countDown());
                 receipts.add(latch);
             }
             cluster.get(0).gossip("Secret Code: 1234").join();
-            cluster.get(1).gossip(new byte[60_000]).join(); // goes by stream
+            cluster.get(1).gossip(new byte[60_000]).join(); // sent over TCP
             for (var latch : receipts) await(latch);
             cluster.get(1).setTags(Map.of("role", "db", "az", "2")).join();
-            if (sealed) {
+            if (encrypted) {
                 for (Grapevine node : cluster) node.keyring().install(NEW_KEY).join();
                 for (Grapevine node : cluster) node.keyring().use(NEW_KEY).join();
             }
@@ -57,29 +57,29 @@ final class RecordedCluster {
                     cluster.get(i)
                             .awaitMembers(
                                     members -> members.stream()
-                                            .anyMatch(each ->
-                                                    each.name().equals("node-2") && each.status() == Status.FAILED),
-                                    patience);
+                                            .anyMatch(member ->
+                                                    member.name().equals("node-2") && member.status() == Status.FAILED),
+                                    timeout);
             cluster.get(3).close();
             cluster.get(0)
                     .awaitMembers(
                             members -> members.stream()
-                                    .anyMatch(each -> each.name().equals("node-3") && each.status() == Status.LEFT),
-                            patience);
+                                    .anyMatch(member -> member.name().equals("node-3") && member.status() == Status.LEFT),
+                            timeout);
         } finally {
             for (Grapevine node : cluster) node.kill();
         }
     }
 
-    static void run(Path directory, boolean sealed) {
-        run(node -> node.record(directory), sealed, 5);
+    static void run(Path directory, boolean encrypted) {
+        run(node -> node.record(directory), encrypted, 5);
     }
 
-    private static void await(java.util.concurrent.CountDownLatch latch) {
+    private static void await(CountDownLatch latch) {
         try {
-            if (!latch.await(30, java.util.concurrent.TimeUnit.SECONDS)) throw new AssertionError("not heard");
-        } catch (InterruptedException stop) {
-            throw new AssertionError(stop);
+            if (!latch.await(30, TimeUnit.SECONDS)) throw new AssertionError("rumors were not delivered");
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
         }
     }
 }

@@ -16,11 +16,11 @@ import scala.reflect.ClassTag;
 import scala.runtime.BoxedUnit;
 
 /**
- * A cluster of Apache Spark. Each run is a task of its own, and Spark repeats those that a lost worker had. Workers need
- * Java 21 or newer; they get this program's jars from here.
+ * Runs simulations on Apache Spark, one task per run; Spark retries the tasks of a lost worker. Workers need Java 21 or
+ * newer, and receive Grapevine's jars from the driver.
  */
-public final class Spark implements Engine {
-    private static final int LOOK_MILLIS = 200;
+public final class SparkEngine implements Engine {
+    private static final int CANCEL_POLL_MILLIS = 200;
 
     private final JavaSparkContext context;
 
@@ -29,59 +29,59 @@ public final class Spark implements Engine {
     /**
      * Connects to a cluster.
      *
-     * @param master as Spark writes it: {@code spark://host:7077}, {@code local[2]}, {@code k8s://...}
+     * @param master a Spark master URL: {@code spark://host:7077}, {@code local[2]}, {@code k8s://...}
      */
-    public Spark(String master) {
+    public SparkEngine(String master) {
         SparkConf conf = new SparkConf()
                 .setMaster(master)
                 .setAppName("grapevine sweep")
                 .set("spark.ui.enabled", "false")
                 .set("spark.ui.showConsoleProgress", "false");
-        // Spark opens ports and believes whoever reaches them. In one process, nobody else needs them.
+        // Spark's ports are unauthenticated, so bind them to loopback in local mode.
         if (master.matches("local(\\[.*)?")) conf.setIfMissing("spark.driver.host", "127.0.0.1");
-        String own = new File(String.valueOf(System.getenv("SPARK_HOME")), "jars").getPath();
+        String sparkJars = new File(String.valueOf(System.getenv("SPARK_HOME")), "jars").getPath();
         if (!conf.contains("spark.jars"))
             conf.setJars(Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-                    .filter(jar -> jar.endsWith(".jar") && !jar.startsWith(own))
+                    .filter(jar -> jar.endsWith(".jar") && !jar.startsWith(sparkJars))
                     .toArray(String[]::new));
         context = new JavaSparkContext(conf);
     }
 
     @Override
-    public int width() {
+    public int parallelism() {
         return context.defaultParallelism();
     }
 
     @Override
-    public void run(List<Run> runs, BooleanSupplier stop, Taker taker) {
+    public void run(List<Run> runs, BooleanSupplier cancelled, ResultListener listener) {
         if (runs.isEmpty()) return;
         SparkContext spark = context.sc();
-        AtomicBoolean ended = new AtomicBoolean();
-        Thread.ofPlatform().daemon().name("stop").start(() -> {
-            while (!ended.get() && !stop.getAsBoolean()) sleep();
-            if (!ended.get()) spark.cancelAllJobs();
+        AtomicBoolean finished = new AtomicBoolean();
+        Thread.ofPlatform().daemon().name("spark-cancel").start(() -> {
+            while (!finished.get() && !cancelled.getAsBoolean()) sleep();
+            if (!finished.get()) spark.cancelAllJobs();
         });
-        Task task = (place, run) -> run.next().call(place::isInterrupted);
+        Task task = (taskContext, partition) -> partition.next().call(taskContext::isInterrupted);
         try {
             spark.runJob(
                     context.parallelize(runs, runs.size()).rdd(),
                     task,
                     (index, result) -> {
-                        taker.take((Integer) index, result);
+                        listener.onResult((Integer) index, result);
                         return BoxedUnit.UNIT;
                     },
                     ClassTag.apply(Run.Result.class));
-        } catch (RuntimeException cancelled) {
-            if (!stop.getAsBoolean()) throw cancelled;
+        } catch (RuntimeException e) {
+            if (!cancelled.getAsBoolean()) throw e;
         } finally {
-            ended.set(true);
+            finished.set(true);
         }
     }
 
     private static void sleep() {
         try {
-            Thread.sleep(LOOK_MILLIS);
-        } catch (InterruptedException leaving) {
+            Thread.sleep(CANCEL_POLL_MILLIS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -17,7 +17,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
+import java.util.Arrays; import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,24 +29,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Records two clusters on real sockets once, one in clear and one encrypted. Every test replays one of them, or damages
- * a copy.
+ * Records two clusters on real sockets, one plaintext and one encrypted. Each test replays one of them or corrupts a
+ * copy.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class RecordAndReplayTest {
+class RecordAndReplayIT {
     private static final KeyFinder KEYS = KeyFinder.among(List.of(RecordedCluster.KEY, RecordedCluster.NEW_KEY));
 
     private Path directory;
-    private Path clear;
-    private Path sealed;
+    private Path plaintext;
+    private Path encrypted;
 
     @BeforeAll
     void record(@TempDir Path directory) {
         this.directory = directory;
-        clear = directory.resolve("clear");
-        sealed = directory.resolve("sealed");
-        RecordedCluster.run(clear, false);
-        RecordedCluster.run(sealed, true);
+        plaintext = directory.resolve("plaintext");
+        encrypted = directory.resolve("encrypted");
+        RecordedCluster.run(plaintext, false);
+        RecordedCluster.run(encrypted, true);
     }
 
     private static Replay replay(Path folder) throws IOException {
@@ -58,18 +58,18 @@ class RecordAndReplayTest {
 
     private Path copyOfNode0(String name) throws IOException {
         Path copy = Files.createDirectory(directory.resolve(name));
-        for (Path file : Segments.files(Recording.find(clear).getFirst()))
+        for (Path file : SegmentEditor.files(Recording.find(plaintext).getFirst()))
             Files.copy(file, copy.resolve(file.getFileName()));
         return copy;
     }
 
-    @ParameterizedTest(name = "sealed: {0}")
+    @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void everyNodeOfARealClusterReplaysByteForByte(boolean isSealed) throws IOException {
-        List<Path> recordings = Recording.find(isSealed ? sealed : clear);
+    void everyNodeOfARealClusterReplaysByteForByte(boolean isEncrypted) throws IOException {
+        List<Path> recordings = Recording.find(isEncrypted ? encrypted : plaintext);
         assertThat(recordings).hasSize(5);
-        for (Path each : recordings) {
-            Recording recording = Recording.open(each, KEYS);
+        for (Path path : recordings) {
+            Recording recording = Recording.open(path, KEYS);
             Replay replay = new Replay(recording, NodeReplay.machine(recording.header(), KEYS));
             replay.runUntil(Long.MAX_VALUE - 1);
             assertThat(replay.divergence()).isNull();
@@ -86,8 +86,8 @@ class RecordAndReplayTest {
                 keys,
                 "# two keys\n" + HexFormat.of().formatHex(RecordedCluster.KEY) + "\n"
                         + Base64.getEncoder().encodeToString(RecordedCluster.NEW_KEY) + "\n");
-        Path folder = Recording.find(sealed).getFirst();
-        Process other = new ProcessBuilder(
+        Path folder = Recording.find(encrypted).getFirst();
+        Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
@@ -100,30 +100,30 @@ class RecordAndReplayTest {
                         keys.toString())
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(other.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(said).contains("The same, byte for byte");
-        assertThat(other.exitValue()).isZero();
+        String output = new String(child.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(child.waitFor(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(output).contains("matches the recording byte for byte");
+        assertThat(child.exitValue()).isZero();
     }
 
     @Test
     void aRecordingHoldsNoKeyAndCannotBeReplayedWithoutIt() throws IOException {
-        for (Path folder : Recording.find(sealed))
-            for (Path file : Segments.files(folder)) {
+        for (Path folder : Recording.find(encrypted))
+            for (Path file : SegmentEditor.files(folder)) {
                 String bytes = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
                 for (byte[] key : List.of(RecordedCluster.KEY, RecordedCluster.NEW_KEY)) {
                     assertThat(bytes).doesNotContain(new String(key, 0, 16, StandardCharsets.ISO_8859_1));
                     assertThat(bytes).doesNotContain(Base64.getEncoder().encodeToString(key));
                 }
             }
-        Recording recording = Recording.open(Recording.find(sealed).getFirst(), KeyFinder.NONE);
+        Recording recording = Recording.open(Recording.find(encrypted).getFirst(), KeyFinder.NONE);
         assertThatThrownBy(() -> NodeReplay.machine(recording.header(), KeyFinder.NONE))
                 .isInstanceOf(MissingKeyException.class)
                 .hasMessageContaining("fingerprint");
-        KeyFinder onlyTheFirst = KeyFinder.among(List.of(RecordedCluster.KEY));
-        Recording again = Recording.open(Recording.find(sealed).getFirst(), onlyTheFirst);
-        Replay replay = new Replay(again, NodeReplay.machine(again.header(), onlyTheFirst));
-        assertThatThrownBy(() -> replay.runUntil(Long.MAX_VALUE - 1)) // at the command that adds the second
+        KeyFinder firstKeyOnly = KeyFinder.among(List.of(RecordedCluster.KEY));
+        Recording reopened = Recording.open(Recording.find(encrypted).getFirst(), firstKeyOnly);
+        Replay replay = new Replay(reopened, NodeReplay.machine(reopened.header(), firstKeyOnly));
+        assertThatThrownBy(() -> replay.runUntil(Long.MAX_VALUE - 1)) // at the command that installs the second key
                 .isInstanceOf(MissingKeyException.class);
         assertThat(replay.inputs()).isPositive();
     }
@@ -131,11 +131,11 @@ class RecordAndReplayTest {
     @Test
     void aChangedDatagramIsReportedAtItsInput() throws IOException {
         Path copy = copyOfNode0("changed-datagram");
-        long number = Segments.spoilADatagramThatMattered(Segments.files(copy).getFirst(), 25);
+        long inputIndex = SegmentEditor.corruptDatagramWithEffects(SegmentEditor.files(copy).getFirst(), 25);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
         Divergence difference = replay.divergence();
-        assertThat(difference.input()).isEqualTo(number);
+        assertThat(difference.input()).isEqualTo(inputIndex);
         assertThat(difference.location()).contains("changed-datagram/000000.gvr, byte ");
         assertThat(difference.inputDescription()).contains("bytes from 127.0.0.1:");
     }
@@ -143,51 +143,51 @@ class RecordAndReplayTest {
     @Test
     void anotherSeedOrSettingIsReportedEarly() throws IOException {
         Path seed = copyOfNode0("other-seed");
-        Segments.changeSeed(Segments.files(seed).getFirst());
-        Replay other = replay(seed);
-        assertThat(other.state()).isEqualTo(Replay.State.DIFFERENT);
-        assertThat(other.divergence().input()).isLessThan(20);
+        SegmentEditor.changeSeed(SegmentEditor.files(seed).getFirst());
+        Replay replay = replay(seed);
+        assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
+        assertThat(replay.divergence().input()).isLessThan(20);
 
         Path setting = copyOfNode0("other-setting");
-        Segments.changeName(Segments.files(setting).getFirst()); // "node-0" becomes "node-x" within the settings
-        other = replay(setting);
-        assertThat(other.state()).isEqualTo(Replay.State.DIFFERENT);
-        assertThat(other.divergence().input()).isLessThan(20);
+        SegmentEditor.changeName(SegmentEditor.files(setting).getFirst()); // "node-0" becomes "node-x" within the settings
+        replay = replay(setting);
+        assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
+        assertThat(replay.divergence().input()).isLessThan(20);
     }
 
     @Test
     void everyChangedByteIsFoundAndLocated() throws IOException {
         Path copy = copyOfNode0("changed-byte");
-        Path file = Segments.files(copy).getFirst();
-        byte[] whole = Files.readAllBytes(file);
-        for (int at = 0; at < whole.length; at += whole.length / 120) {
-            byte[] spoiled = whole.clone();
-            spoiled[at] ^= (byte) (1 << at % 8);
-            Files.write(file, spoiled);
-            int place = at;
+        Path file = SegmentEditor.files(copy).getFirst();
+        byte[] original = Files.readAllBytes(file);
+        for (int offset = 0; offset < original.length; offset += original.length / 120) {
+            byte[] corrupted = original.clone();
+            corrupted[offset] ^= (byte) (1 << offset % 8);
+            Files.write(file, corrupted);
+            int corruptOffset = offset;
             assertThatThrownBy(() -> replay(copy))
-                    .as("byte " + at)
+                    .as("byte " + offset)
                     .isInstanceOf(RecordingException.class)
                     .hasMessageContaining("changed-byte/000000.gvr")
                     .satisfies(error -> {
-                        if (place < 8) return;
-                        int named = Integer.parseInt(error.getMessage().replaceAll(".*at byte (\\d+).*", "$1"));
-                        assertThat(place).isBetween(named, named + 70_000);
+                        if (corruptOffset < 8) return;
+                        int reportedOffset = Integer.parseInt(error.getMessage().replaceAll(".*at byte (\\d+).*", "$1"));
+                        assertThat(corruptOffset).isBetween(reportedOffset, reportedOffset + 70_000);
                     });
         }
     }
 
     @Test
-    void anIncompleteLastRecordIsCutOff() throws IOException {
+    void aTornLastRecordIsIgnored() throws IOException {
         Path copy = copyOfNode0("torn");
-        Path file = Segments.files(copy).getLast();
-        byte[] whole = Files.readAllBytes(file);
-        List<Integer> starts = Segments.starts(whole);
+        Path file = SegmentEditor.files(copy).getLast();
+        byte[] original = Files.readAllBytes(file);
+        List<Integer> starts = SegmentEditor.recordOffsets(original);
         long inputs = replay(copy).inputs();
-        int end = starts.getLast(); // of the record that marks an orderly stop
+        int end = starts.getLast(); // start of the clean-shutdown record
         int last = starts.get(starts.size() - 2);
-        for (int length = last; length < whole.length; length++) {
-            Files.write(file, java.util.Arrays.copyOf(whole, length));
+        for (int length = last; length < original.length; length++) {
+            Files.write(file, Arrays.copyOf(original, length));
             Recording recording = Recording.open(copy, KEYS);
             Replay replay = new Replay(recording, NodeReplay.machine(recording.header(), KEYS));
             replay.runUntil(Long.MAX_VALUE - 1);
@@ -201,25 +201,23 @@ class RecordAndReplayTest {
     @Test
     void aRecordingWithoutItsBeginningCannotBeReplayed() throws IOException {
         Path copy = copyOfNode0("no-beginning");
-        Path file = Segments.files(copy).getFirst();
-        Segments.pretendFirstInput(file, 1_000);
+        Path file = SegmentEditor.files(copy).getFirst();
+        SegmentEditor.changeFirstInput(file, 1_000);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.INCOMPLETE);
         assertThat(replay.incompleteReason())
                 .contains("the beginning was overwritten")
                 .contains("0 to 999");
-        assertItStillSaysWhyNode2WasFoundDead(copy);
+        assertFailureEvidenceIsReadable(copy);
     }
 
-    /**
-     * A recording that cannot be replayed can still be read. It holds the node's member changes with their evidence.
-     */
-    private static void assertItStillSaysWhyNode2WasFoundDead(Path recording) {
-        StringWriter said = new StringWriter();
-        PrintWriter out = new PrintWriter(said);
+    /** Asserts that membership changes and their evidence can be read even though replay is impossible. */
+    private static void assertFailureEvidenceIsReadable(Path recording) {
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output);
         assertThat(Main.run(out, out, "replay", recording.toString(), "--break", "failed:node-2"))
                 .isEqualTo(1);
-        assertThat(said.toString())
+        assertThat(output.toString())
                 .contains("Not replayed: ", "node-2 failed, incarnation ", " suspect: ", "; reported by node-")
                 .containsPattern("node-2 +failed");
     }

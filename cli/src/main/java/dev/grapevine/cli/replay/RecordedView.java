@@ -10,27 +10,27 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Rebuilds a node's view of the members from its recorded events, for recordings that cannot be replayed. */
-final class Findings {
+/** A node's membership view rebuilt from its recorded events, for recordings that cannot be replayed. */
+final class RecordedView {
     private final Map<String, Member> members = new TreeMap<>();
-    private final Map<String, List<Evidence>> why = new TreeMap<>();
+    private final Map<String, List<Evidence>> evidenceByMember = new TreeMap<>();
 
     void add(MembershipEvent event) {
         if (!(event instanceof MemberChanged(var kind, Member member, var before, Evidence evidence))) return;
         if (kind == MembershipEvent.Kind.REAPED) members.remove(member.name());
         else members.put(member.name(), member);
-        why.computeIfAbsent(member.name(), name -> new ArrayList<>()).add(evidence);
+        evidenceByMember.computeIfAbsent(member.name(), name -> new ArrayList<>()).add(evidence);
     }
 
-    /** All evidence about a member, oldest first. */
+    /** Returns all evidence about a member, oldest first. */
     List<Evidence> why(@Nullable String member) {
-        return member == null ? List.of() : why.getOrDefault(member, List.of());
+        return member == null ? List.of() : evidenceByMember.getOrDefault(member, List.of());
     }
 
-    /** The last known state of each member. Members without a recorded change are missing. */
-    List<ReplayResult.MemberLine> members() {
+    /** Returns the last known state of each member that has a recorded change. */
+    List<ReplayResult.MemberRow> members() {
         return members.values().stream()
-                .map(member -> NodeRun.line(member, why(member.name())))
+                .map(member -> NodeReplayer.memberRow(member, why(member.name())))
                 .toList();
     }
 }
