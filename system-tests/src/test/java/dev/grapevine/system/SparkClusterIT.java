@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 class SparkClusterIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
-    private static final String SPARK_HOME = Path.of("../cli/target/spark").toAbsolutePath().normalize().toString();
+    private static final String SPARK_HOME =
+            Path.of("../cli/target/spark").toAbsolutePath().normalize().toString();
     private static final int RUNS = 16;
     private static final String SWEEP = """
             set { duration = 30s }
@@ -52,18 +53,23 @@ class SparkClusterIT {
         assertThat(rowCount(onThreads)).isEqualTo(RUNS);
 
         try (ChildProcess master = startDaemon("master.Master")) {
-            String url = master.awaitOutput("Starting Spark master at (spark://[0-9.:]+)").group(1);
+            String url = master.awaitOutput("Starting Spark master at (spark://[0-9.:]+)")
+                    .group(1);
             try (ChildProcess victim = startWorker("victim", url);
                     ChildProcess survivor = startWorker("survivor", url)) {
                 victim.awaitOutput("Successfully registered with master");
                 survivor.awaitOutput("Successfully registered with master");
                 try (ChildProcess driver = new ChildProcess(sweep(onSpark, "--spark", url))) {
-                    await().atMost(TIMEOUT).until(() -> rowCount(onSpark) > 0 || !driver.handle().isAlive());
+                    await().atMost(TIMEOUT)
+                            .until(() ->
+                                    rowCount(onSpark) > 0 || !driver.handle().isAlive());
                     kill(victim);
                     assertThat(rowCount(onSpark))
                             .as("runs finished when the worker was killed:%n%s", driver.output())
                             .isBetween(1L, RUNS - 1L);
-                    assertThat(driver.awaitExit(TIMEOUT)).as("exit code:%n%s", driver.output()).isZero();
+                    assertThat(driver.awaitExit(TIMEOUT))
+                            .as("exit code:%n%s", driver.output())
+                            .isZero();
                 }
             }
         }
@@ -71,7 +77,8 @@ class SparkClusterIT {
     }
 
     private ProcessBuilder sweep(Path table, String option, String value) {
-        return withSpark(Distribution.process("sim", "sweep", "sweep.conf", "--table", table.toString(), option, value));
+        return withSpark(
+                Distribution.process("sim", "sweep", "sweep.conf", "--table", table.toString(), option, value));
     }
 
     private ChildProcess startWorker(String name, String masterUrl) throws IOException {
@@ -105,7 +112,9 @@ class SparkClusterIT {
     /** Kills a worker and its executors. The worker goes first, so that it cannot launch a replacement executor. */
     private static void kill(ChildProcess worker) {
         var executors = worker.handle().descendants().toList();
-        assertThat(executors).as("executors of the worker:%n%s", worker.output()).isNotEmpty();
+        assertThat(executors)
+                .as("executors of the worker:%n%s", worker.output())
+                .isNotEmpty();
         worker.handle().destroyForcibly();
         executors.forEach(ProcessHandle::destroyForcibly);
     }

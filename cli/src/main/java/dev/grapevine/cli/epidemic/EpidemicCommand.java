@@ -38,7 +38,9 @@ public final class EpidemicCommand implements Callable<Integer> {
                 int liveNodes = experiment.epidemic().live();
                 finished = interrupts.run(() -> experiment.run((run, round, informed) -> {
                     if (round < 0) progress.step();
-                    else progress.note(String.format(Locale.ROOT, "round %d: %.4f %%", round, 100.0 * informed / liveNodes));
+                    else
+                        progress.note(
+                                String.format(Locale.ROOT, "round %d: %.4f %%", round, 100.0 * informed / liveNodes));
                 }));
             }
             EpidemicResult result = new EpidemicResult(options, seed, experiment, experiment.summary(), finished);

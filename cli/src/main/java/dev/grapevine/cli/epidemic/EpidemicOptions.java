@@ -55,7 +55,10 @@ final class EpidemicOptions {
     @Option(names = "--crash", paramLabel = "P", description = "Fraction of nodes that are down (default: 0).")
     double crash = 0;
 
-    @Option(names = "--runs", paramLabel = "N", description = "Number of runs (default: 100; fewer for 1e6 nodes or more).")
+    @Option(
+            names = "--runs",
+            paramLabel = "N",
+            description = "Number of runs (default: 100; fewer for 1e6 nodes or more).")
     @Nullable
     Integer runs;
 
@@ -76,7 +79,8 @@ final class EpidemicOptions {
             throw new IllegalArgumentException("--crash " + crash + " leaves none of " + nodes + " nodes alive");
         Exchange mode = exchange != null ? Exchange.of(exchange) : ruleCount == 0 ? Exchange.PUSH_PULL : Exchange.PUSH;
         Dissemination dissemination = dissemination();
-        Epidemic epidemic = new Epidemic(nodes, liveNodes, mode, fanout(), Clock.of(clock), LinkReliability.withLoss(loss));
+        Epidemic epidemic =
+                new Epidemic(nodes, liveNodes, mode, fanout(), Clock.of(clock), LinkReliability.withLoss(loss));
         long bytes = estimateHeapBytes(epidemic, dissemination);
         // Large arrays are allocated in the old generation, which is two thirds of the heap.
         if (bytes + bytes / 2 > Runtime.getRuntime().maxMemory())
@@ -122,7 +126,8 @@ final class EpidemicOptions {
         if (rumor != null) return new Dissemination.RumorMongering(StopRule.of(rumor));
         if (overlay != null) {
             if (!overlay.startsWith("regular:"))
-                throw new IllegalArgumentException("unknown overlay '" + overlay + "': expected regular:D, where D is the degree");
+                throw new IllegalArgumentException(
+                        "unknown overlay '" + overlay + "': expected regular:D, where D is the degree");
             return new Dissemination.Flooding(parseInt("the D of regular:D", afterColon(overlay), 1000));
         }
         if (forward == null) return new Dissemination.AntiEntropy();
@@ -130,7 +135,8 @@ final class EpidemicOptions {
         if (forward.equals("memberlist")) return new Dissemination.Retransmit(MEMBERLIST_MULTIPLIER);
         if (forward.startsWith("memberlist:"))
             return new Dissemination.Retransmit(parseInt("memberlist's multiplier", afterColon(forward), 100));
-        throw new IllegalArgumentException("unknown rule '" + forward + "': expected infect-and-die:K or memberlist:MULTIPLIER");
+        throw new IllegalArgumentException(
+                "unknown rule '" + forward + "': expected infect-and-die:K or memberlist:MULTIPLIER");
     }
 
     /** Estimates the heap that the runs need, in bytes. Each thread holds one run at a time. */

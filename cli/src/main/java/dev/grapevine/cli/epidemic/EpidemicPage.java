@@ -29,8 +29,7 @@ final class EpidemicPage {
         if (!result.finished()) page.outcome(false, "Interrupted: the statistics cover only the finished runs.");
         if (summary.runs() == 0) return page.text("No run finished.");
         Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put(
-                result.unit() + ": min / median / p99 / max", quantiles(summary, Double.MIN_VALUE, 0.5, 0.99, 1));
+        fields.put(result.unit() + ": min / median / p99 / max", quantiles(summary, Double.MIN_VALUE, 0.5, 0.99, 1));
         fields.put("million contacts per second", result.contactsPerSecond() / 1e6);
         fields.put("seconds", summary.wallSeconds());
         fields.put("hash of the runs", String.format(Locale.ROOT, "%016x", summary.hash()));

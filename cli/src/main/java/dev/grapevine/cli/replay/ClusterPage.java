@@ -57,14 +57,14 @@ final class ClusterPage {
                 .mapToInt(node -> node.name().length())
                 .max()
                 .orElse(0);
-        page.plain(
-                "\n" + Output.bold("Membership views") + ": A alive, s suspect, F failed, L left, . unknown");
+        page.plain("\n" + Output.bold("Membership views") + ": A alive, s suspect, F failed, L left, . unknown");
         for (ClusterResult.NodeRow node : result.nodes()) {
             StringBuilder line = new StringBuilder(
                     "  " + node.name() + " ".repeat(width - node.name().length()));
             List<String> view = node.view();
             if (view != null)
-                for (String status : view.subList(0, columnCount)) line.append(' ').append(letter(status));
+                for (String status : view.subList(0, columnCount))
+                    line.append(' ').append(letter(status));
             else if (node.state().equals("stopped"))
                 line.append(" stopped at ")
                         .append(Numbers.format(node.endSeconds()))

@@ -83,7 +83,9 @@ record ClusterResult(
             ClusterReplay.Node node = replay.nodes().get(i);
             Map<String, Member> view = views.get(i);
             Double uncertainty = node.uncertaintyNanos() == Long.MAX_VALUE ? null : millis(node.uncertaintyNanos());
-            maxUncertainty = maxUncertainty == null || uncertainty == null ? null : (Double) Math.max(maxUncertainty, uncertainty);
+            maxUncertainty = maxUncertainty == null || uncertainty == null
+                    ? null
+                    : (Double) Math.max(maxUncertainty, uncertainty);
             if (node.state() == Replay.State.DIFFERENT) outcome = "different";
             else if (node.state() == Replay.State.INCOMPLETE && outcome.equals("same")) outcome = "incomplete";
             nodes.add(new NodeRow(
@@ -137,7 +139,8 @@ record ClusterResult(
                         NodeReplayer.seconds(delivery.atNanos()),
                         delivery.hops()));
             }
-            if (!deliveries.isEmpty()) rumors.add(new RumorRow(trace.key(), trace.origin(), trace.payloadBytes(), deliveries));
+            if (!deliveries.isEmpty())
+                rumors.add(new RumorRow(trace.key(), trace.origin(), trace.payloadBytes(), deliveries));
         }
         return rumors;
     }

@@ -44,7 +44,8 @@ final class NodeReplayer {
      * @param breakAt the event to stop at (see {@link EventNames#matches}), or null
      * @param listing receives one line per input and effect, or null
      */
-    NodeReplayer(Path path, KeyFinder keys, @Nullable String breakAt, @Nullable Consumer<String> listing) throws IOException {
+    NodeReplayer(Path path, KeyFinder keys, @Nullable String breakAt, @Nullable Consumer<String> listing)
+            throws IOException {
         recording = Recording.open(path, keys);
         settings = NodeReplay.settings(recording.header(), recording.keys());
         machine = NodeReplay.machine(recording.header(), recording.keys());
@@ -76,7 +77,8 @@ final class NodeReplayer {
                 eventCounts.merge(EventNames.name(event), 1L, Long::sum);
                 list(atNanos, recording.inputIndex(), " * " + EventNames.describe(event));
                 if (breakAt != null && breakpoint == null && EventNames.matches(breakAt, event))
-                    breakpoint = breakpoint(event, recording.inputIndex(), atNanos, view.why(EventNames.subject(event)));
+                    breakpoint =
+                            breakpoint(event, recording.inputIndex(), atNanos, view.why(EventNames.subject(event)));
             }
         }
         return result((System.nanoTime() - startNanos) / 1e6, atNanos, view.members());
@@ -93,7 +95,8 @@ final class NodeReplayer {
                 eventCounts.merge(EventNames.name(event), 1L, Long::sum);
                 list(" * " + EventNames.describe(event));
                 if (breakAt != null && breakpoint == null && EventNames.matches(breakAt, event))
-                    breakpoint = breakpoint(event, replay.inputs() - 1, replay.nowNanos(), why(EventNames.subject(event)));
+                    breakpoint =
+                            breakpoint(event, replay.inputs() - 1, replay.nowNanos(), why(EventNames.subject(event)));
             } else list("-> " + Replay.describe(effect));
         }
     }
@@ -150,7 +153,11 @@ final class NodeReplayer {
     private static ReplayResult.@Nullable Difference difference(@Nullable Divergence divergence) {
         if (divergence == null) return null;
         return new ReplayResult.Difference(
-                divergence.input(), seconds(divergence.atNanos()), divergence.location(), divergence.inputDescription(), divergence.detail());
+                divergence.input(),
+                seconds(divergence.atNanos()),
+                divergence.location(),
+                divergence.inputDescription(),
+                divergence.detail());
     }
 
     private List<ReplayResult.MemberRow> members() {

@@ -19,7 +19,9 @@ final class RecordedView {
         if (!(event instanceof MemberChanged(var kind, Member member, var before, Evidence evidence))) return;
         if (kind == MembershipEvent.Kind.REAPED) members.remove(member.name());
         else members.put(member.name(), member);
-        evidenceByMember.computeIfAbsent(member.name(), name -> new ArrayList<>()).add(evidence);
+        evidenceByMember
+                .computeIfAbsent(member.name(), name -> new ArrayList<>())
+                .add(evidence);
     }
 
     /** Returns all evidence about a member, oldest first. */

@@ -88,7 +88,8 @@ public final class ReplayCommand implements Callable<Integer> {
     }
 
     private int replayNode(KeyFinder finder, long untilNanos) throws IOException {
-        ReplayResult result = new NodeReplayer(recording, finder, breakAt, list ? output::printLine : null).run(untilNanos);
+        ReplayResult result =
+                new NodeReplayer(recording, finder, breakAt, list ? output::printLine : null).run(untilNanos);
         boolean matched = result.outcome().equals("same") || result.outcome().equals("stopped");
         int exitCode = output.show(result, ReplayPage.of(result), matched);
         if (breakAt == null || result.breakpoint() != null) return exitCode;

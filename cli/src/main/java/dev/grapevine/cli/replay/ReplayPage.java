@@ -35,15 +35,15 @@ final class ReplayPage {
         if (result.tornBytes() > 0)
             fields.put(
                     "end",
-                    "the process died during a write; " + result.tornBytes()
-                            + " bytes of a torn record were ignored");
+                    "the process died during a write; " + result.tornBytes() + " bytes of a torn record were ignored");
         else if (result.outcome().equals("same") && !result.closedCleanly())
             fields.put("end", "the process was killed; the last 250 ms may be missing");
         ReplayResult.Breakpoint breakpoint = result.breakpoint();
         if (breakpoint != null)
             fields.put(
                     "stopped",
-                    "at input #" + breakpoint.input() + ", " + Numbers.format(breakpoint.seconds()) + " s: " + breakpoint.message());
+                    "at input #" + breakpoint.input() + ", " + Numbers.format(breakpoint.seconds()) + " s: "
+                            + breakpoint.message());
         page.summary(fields);
         if (breakpoint != null) breakpoint.why().forEach(page::text);
         page.table(
@@ -83,7 +83,9 @@ final class ReplayPage {
     private static String counts(Map<String, Long> counts) {
         return counts.isEmpty()
                 ? ""
-                : counts.entrySet().stream().map(entry -> entry.getValue() + " " + Page.label(entry.getKey()).strip())
+                : counts.entrySet().stream()
+                        .map(entry -> entry.getValue() + " "
+                                + Page.label(entry.getKey()).strip())
                         .collect(Collectors.joining(", ", ": ", ""));
     }
 }

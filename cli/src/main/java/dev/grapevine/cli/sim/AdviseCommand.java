@@ -4,8 +4,8 @@ import dev.grapevine.cli.output.Numbers;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Page;
 import dev.grapevine.cli.sweep.Point;
-import dev.grapevine.cli.sweep.Sweep;
 import dev.grapevine.cli.sweep.ResultTable;
+import dev.grapevine.cli.sweep.Sweep;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -82,8 +82,9 @@ public final class AdviseCommand implements Callable<Integer> {
                 .map(Point::conditions)
                 .min(Comparator.comparing(this::distance))
                 .orElseThrow();
-        List<Point> points =
-                table.stream().filter(point -> point.conditions().equals(nearest)).toList();
+        List<Point> points = table.stream()
+                .filter(point -> point.conditions().equals(nearest))
+                .toList();
         boolean covered = distance(nearest) < UNCOVERED;
         Point best = points.stream()
                 .filter(point -> covered && (budget == null || point.mean(1) <= budget))
@@ -152,7 +153,8 @@ public final class AdviseCommand implements Callable<Integer> {
         Page page = new Page("A profile for " + Numbers.count(nodes, "node"));
         if (!result.covered())
             page.outcome(
-                    false, "Your conditions are harsher than any simulated. These are the closest results; yours may be worse.");
+                    false,
+                    "Your conditions are harsher than any simulated. These are the closest results; yours may be worse.");
         else if (best == null && budget != null) {
             Point cheapest = points.stream()
                     .min(Comparator.comparingDouble(point -> point.mean(1)))
@@ -169,11 +171,7 @@ public final class AdviseCommand implements Callable<Integer> {
                             + " s, and each sends " + SweepPage.formatMean(best, 1) + " bytes per second.");
         page.table(
                 "Profiles",
-                List.of(
-                        "",
-                        "detection time (s)",
-                        "bytes/s per node",
-                        "false positives"),
+                List.of("", "detection time (s)", "bytes/s per node", "false positives"),
                 points.stream()
                         .map(point -> Stream.concat(
                                         Stream.of(profile(point)),
@@ -185,6 +183,8 @@ public final class AdviseCommand implements Callable<Integer> {
                     + profile(best).toUpperCase(Locale.ROOT) + ")");
         page.text("Simulated in one data centre with " + Point.describe(result.conditions())
                 + ". Five nodes crash within 20 s, and 2 % of all nodes pause once.");
-        return result.covered() ? page.reproduceWith(result.command()) : page.text("Simulate yours: " + result.command());
+        return result.covered()
+                ? page.reproduceWith(result.command())
+                : page.text("Simulate yours: " + result.command());
     }
 }

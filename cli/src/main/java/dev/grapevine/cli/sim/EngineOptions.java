@@ -41,8 +41,7 @@ final class EngineOptions {
         try {
             return new SparkEngine(sparkMaster);
         } catch (NoClassDefFoundError e) {
-            throw output.usageError(
-                    "--spark requires a local installation of Spark 4.3: set SPARK_HOME");
+            throw output.usageError("--spark requires a local installation of Spark 4.3: set SPARK_HOME");
         }
     }
 }

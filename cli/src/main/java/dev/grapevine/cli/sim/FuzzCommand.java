@@ -74,12 +74,14 @@ public final class FuzzCommand implements Callable<Integer> {
                 page.outcome(finished, finished ? "No invariant was violated." : "Interrupted; no violation so far.");
                 return output.show(new Result(seedsRun.get(), seconds, finished, null, null, null), page, finished);
             }
-            page.text("Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts() + " runs:");
+            page.text("Seed " + counterexample.seed() + " violates an invariant; shrunk in " + counterexample.attempts()
+                    + " runs:");
             List<String> violations = counterexample.outcome().violations().stream()
                     .map(Violation::toString)
                     .toList();
             violations.forEach(violation -> page.outcome(false, "VIOLATED " + violation));
-            String replay = ScenarioOptions.commandLine(options.scenario, counterexample.seed(), counterexample.settings());
+            String replay =
+                    ScenarioOptions.commandLine(options.scenario, counterexample.seed(), counterexample.settings());
             Result result = new Result(seedsRun.get(), seconds, finished, counterexample.seed(), violations, replay);
             return output.show(result, page.reproduceWith(replay), false);
         }
@@ -88,7 +90,8 @@ public final class FuzzCommand implements Callable<Integer> {
     private SeedSearch.@Nullable Counterexample search(AtomicBoolean cancelled, LongConsumer onProgress)
             throws InterruptedException {
         SeedSearch search = new SeedSearch(options.scenario, options.settings());
-        if (engineOptions.sparkMaster == null) return search.run(firstSeed, seeds, engineOptions.threads, cancelled, onProgress);
+        if (engineOptions.sparkMaster == null)
+            return search.run(firstSeed, seeds, engineOptions.threads, cancelled, onProgress);
         try (Engine engine = engineOptions.open(output)) {
             long[] count = {0};
             OptionalLong failingSeed = ParallelSeedSearch.firstFailing(

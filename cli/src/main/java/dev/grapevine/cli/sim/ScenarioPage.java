@@ -96,12 +96,7 @@ final class ScenarioPage {
         page.table("Membership events", List.of("", "count"), counts);
         page.table(
                 "Per day",
-                List.of(
-                        "day",
-                        "starts so far",
-                        "bytes/s sent per node",
-                        "mean bytes retained",
-                        "max bytes retained"),
+                List.of("day", "starts so far", "bytes/s sent per node", "mean bytes retained", "max bytes retained"),
                 days);
         page.summary(scalars);
     }

@@ -6,14 +6,16 @@ import dev.grapevine.cli.output.Output;
 import dev.grapevine.cli.output.Progress;
 import dev.grapevine.cli.sweep.Engine;
 import dev.grapevine.cli.sweep.Point;
-import dev.grapevine.cli.sweep.Sweep;
 import dev.grapevine.cli.sweep.ResultTable;
+import dev.grapevine.cli.sweep.Sweep;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap; import java.util.concurrent.atomic.AtomicInteger; import java.util.concurrent.atomic.DoubleAdder;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.DoubleAdder;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,7 +74,11 @@ public final class SweepCommand implements Callable<Integer> {
 
     /** One point of the document. A metric is null if its event never occurred. */
     record PointResult(
-            Map<String, String> settings, int runs, Map<String, Range> values, boolean paretoOptimal, Map<Long, String> failures) {
+            Map<String, String> settings,
+            int runs,
+            Map<String, Range> values,
+            boolean paretoOptimal,
+            Map<Long, String> failures) {
         record Range(
                 @Nullable Double min,
                 @Nullable Double mean,
@@ -81,8 +87,8 @@ public final class SweepCommand implements Callable<Integer> {
         static PointResult of(Point point, boolean paretoOptimal) {
             Map<String, Range> values = new TreeMap<>();
             point.values()
-                    .forEach((name, stats) ->
-                            values.put(name, new Range(finite(stats.min()), finite(stats.mean()), finite(stats.max()))));
+                    .forEach((name, stats) -> values.put(
+                            name, new Range(finite(stats.min()), finite(stats.mean()), finite(stats.max()))));
             return new PointResult(point.settings(), point.runs(), values, paretoOptimal, point.failures());
         }
 
@@ -97,8 +103,13 @@ public final class SweepCommand implements Callable<Integer> {
         Path file = table != null ? table : Path.of(source.replaceFirst("\\.conf$", "") + SUFFIX);
         double estimatedSeconds = output.validated(sweep::estimatedSeconds);
         if (sweep.size() > maxRuns)
-            throw output.usageError("%s has %s, which would take about %s: vary fewer values, or allow it with --max-runs %d"
-                    .formatted(source, Numbers.count(sweep.size(), "run"), engineOptions.describeDuration(estimatedSeconds), sweep.size()));
+            throw output.usageError(
+                    "%s has %s, which would take about %s: vary fewer values, or allow it with --max-runs %d"
+                            .formatted(
+                                    source,
+                                    Numbers.count(sweep.size(), "run"),
+                                    engineOptions.describeDuration(estimatedSeconds),
+                                    sweep.size()));
         output.validated(() -> {
             sweep.validate();
             return true;
@@ -118,10 +129,12 @@ public final class SweepCommand implements Callable<Integer> {
                                 engineOptions.describeDuration(remainingSeconds)));
             try (Engine engine = engineOptions.open(output);
                     Progress progress = output.progress("sweep", Math.round(remainingSeconds * 1000))) {
-                AtomicInteger finishedRuns = new AtomicInteger(); DoubleAdder finishedSeconds = new DoubleAdder();
+                AtomicInteger finishedRuns = new AtomicInteger();
+                DoubleAdder finishedSeconds = new DoubleAdder();
                 results.fill(engine, interrupts.cancelled()::get, seconds -> {
                     progress.note(finishedRuns.incrementAndGet() + " of " + missing.size() + " runs");
-                    finishedSeconds.add(seconds); progress.stepTo(Math.round(finishedSeconds.sum() * 1000));
+                    finishedSeconds.add(seconds);
+                    progress.stepTo(Math.round(finishedSeconds.sum() * 1000));
                 });
             }
             List<Point> points = results.points();

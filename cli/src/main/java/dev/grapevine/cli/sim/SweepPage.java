@@ -7,7 +7,8 @@ import dev.grapevine.cli.sweep.Sweep;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale; import java.util.Map;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,8 @@ final class SweepPage {
     private @Nullable String advice(List<Point> points) {
         Point baseline = defaults(points).orElse(null);
         if (baseline == null || points.size() < 2 || sweep.metrics().size() < 2) return null;
-        Point best = Point.fastest(points, baseline.mean(1) * (1 + NOISE_MARGIN), baseline).orElse(baseline);
+        Point best = Point.fastest(points, baseline.mean(1) * (1 + NOISE_MARGIN), baseline)
+                .orElse(baseline);
         if (best.mean(0) > baseline.mean(0) * (1 - NOISE_MARGIN)) {
             Optional<Point> cheap = Point.cheapest(points, baseline.mean(0) * (1 + NOISE_MARGIN), baseline);
             if (cheap.isEmpty() || cheap.get().mean(1) > baseline.mean(1) * (1 - NOISE_MARGIN))
@@ -73,7 +75,9 @@ final class SweepPage {
     private static String summary(Point point, @Nullable Point baseline) {
         List<String> summary = new ArrayList<>();
         point.values().forEach((name, stats) -> {
-            String comparison = baseline == null ? "" : " (defaults " + formatMean(baseline.values().get(name)) + ")";
+            String comparison = baseline == null
+                    ? ""
+                    : " (defaults " + formatMean(baseline.values().get(name)) + ")";
             summary.add(label(name) + " " + formatMean(stats) + comparison);
         });
         return String.join(", ", summary);
@@ -85,7 +89,8 @@ final class SweepPage {
 
     /** Formats the mean of the metric at this index. */
     static String formatMean(Point point, int metric) {
-        return formatMean(point.values().values().stream().skip(metric).findFirst().orElse(null));
+        return formatMean(
+                point.values().values().stream().skip(metric).findFirst().orElse(null));
     }
 
     private static String formatMean(Point.@Nullable Stats stats) {
@@ -95,7 +100,8 @@ final class SweepPage {
 
     Page page(SweepCommand.Result result) {
         Page page = new Page("Sweep of " + sweep.scenario() + ": "
-                + Numbers.count(result.points().size(), "combination") + ", " + Numbers.count(result.completedRuns(), "run"));
+                + Numbers.count(result.points().size(), "combination") + ", "
+                + Numbers.count(result.completedRuns(), "run"));
         if (!result.finished()) page.outcome(false, "Interrupted: run the same command to resume.");
         for (String recommendation : advice)
             page.outcome(true, recommendation.substring(0, 1).toUpperCase(Locale.ROOT) + recommendation.substring(1));
@@ -143,7 +149,8 @@ final class SweepPage {
                 point.failures()
                         .forEach((seed, reason) -> rows.add(List.of(
                                 reason,
-                                ScenarioOptions.commandLine(sweep.scenario(), seed, sweep.settings(point.settings())))));
+                                ScenarioOptions.commandLine(
+                                        sweep.scenario(), seed, sweep.settings(point.settings())))));
         page.table("Failed runs", List.of("reason", "reproduce with"), rows);
     }
 

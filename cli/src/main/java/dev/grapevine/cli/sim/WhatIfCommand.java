@@ -50,8 +50,7 @@ public final class WhatIfCommand implements Callable<Integer> {
     @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
-            description =
-                    "Override a scenario value, as in 'sim run'; probe.interval means settings.probe-interval.")
+            description = "Override a scenario value, as in 'sim run'; probe.interval means settings.probe-interval.")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
     @Mixin
@@ -100,7 +99,8 @@ public final class WhatIfCommand implements Callable<Integer> {
                 new Run("the recording", recorded.scenario(factor), changes, seed, metrics));
         int simulatedNodes = 0;
         for (Run run : runs)
-            simulatedNodes = output.validated(() -> Scenario.read(run.source(), run.scenarioText(), seed, run.settings()))
+            simulatedNodes = output.validated(
+                            () -> Scenario.read(run.source(), run.scenarioText(), seed, run.settings()))
                     .nodes();
         Run.@Nullable Result[] results = new Run.Result[runs.size()];
         try (InterruptHandler interrupts = new InterruptHandler()) {
@@ -117,7 +117,10 @@ public final class WhatIfCommand implements Callable<Integer> {
                 variants.add(Variant.of(names[i], values, result.failure()));
             }
             Result comparison = new Result(recorded.nodes(), simulatedNodes, seed, variants, recorded.scenario(factor));
-            return output.show(comparison, page(comparison, changes), Arrays.stream(results).allMatch(result -> result != null));
+            return output.show(
+                    comparison,
+                    page(comparison, changes),
+                    Arrays.stream(results).allMatch(result -> result != null));
         }
     }
 

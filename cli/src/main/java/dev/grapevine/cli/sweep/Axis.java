@@ -51,12 +51,16 @@ record Axis(String key, int count, IntFunction<String> valueAt) {
                 || !geometric && !increment.unit.equals(to.unit)
                 || geometric && !increment.unit.isEmpty())
             throw invalid(range, key + ": the ends and the step of a range need the same kind of unit");
-        if (from.value.compareTo(to.value) > 0) throw invalid(range, key + " is an empty range: from is greater than to");
-        if (increment.value.compareTo(geometric ? BigDecimal.ONE : BigDecimal.ZERO) <= 0 || geometric && from.value.signum() <= 0)
+        if (from.value.compareTo(to.value) > 0)
+            throw invalid(range, key + " is an empty range: from is greater than to");
+        if (increment.value.compareTo(geometric ? BigDecimal.ONE : BigDecimal.ZERO) <= 0
+                || geometric && from.value.signum() <= 0)
             throw invalid(
                     range,
                     key + " is an endless range: "
-                            + (geometric ? "factor must be greater than 1, and from positive" : "step must be positive"));
+                            + (geometric
+                                    ? "factor must be greater than 1, and from positive"
+                                    : "step must be positive"));
         double count = geometric
                 ? Math.log(to.value.doubleValue() / from.value.doubleValue()) / Math.log(increment.value.doubleValue())
                 : to.value
@@ -83,7 +87,8 @@ record Axis(String key, int count, IntFunction<String> valueAt) {
                     scaledValue = scaled;
                     suffix = larger;
                 }
-            return scaledValue.setScale(Math.min(9, Math.max(0, scaledValue.scale())), RoundingMode.HALF_UP)
+            return scaledValue
+                            .setScale(Math.min(9, Math.max(0, scaledValue.scale())), RoundingMode.HALF_UP)
                             .stripTrailingZeros()
                             .toPlainString()
                     + suffix;

@@ -32,7 +32,9 @@ public final class ParallelSeedSearch {
         String text = Scenario.text(source);
         Scenario.read(source, text, first, settings);
         long batchSize = (long) RUNS_PER_CORE * engine.parallelism();
-        for (long batchStart = first; batchStart < first + count && !cancelled.getAsBoolean(); batchStart += batchSize) {
+        for (long batchStart = first;
+                batchStart < first + count && !cancelled.getAsBoolean();
+                batchStart += batchSize) {
             List<Run> runs = LongStream.range(batchStart, Math.min(first + count, batchStart + batchSize))
                     .mapToObj(seed -> new Run(source, text, settings, seed, List.of()))
                     .toList();

@@ -50,7 +50,12 @@ public final class ResultTable {
     public ResultTable(Sweep sweep, Path file) throws IOException {
         this.sweep = sweep;
         this.file = file;
-        columns = Stream.of(List.of(FINGERPRINT_COLUMN), sweep.keys(), List.of(SEED_COLUMN), sweep.metrics(), List.of(FAILURE_COLUMN))
+        columns = Stream.of(
+                        List.of(FINGERPRINT_COLUMN),
+                        sweep.keys(),
+                        List.of(SEED_COLUMN),
+                        sweep.metrics(),
+                        List.of(FAILURE_COLUMN))
                 .flatMap(List::stream)
                 .toList();
         if (Files.exists(file)) load(Files.readString(file));
@@ -184,16 +189,16 @@ public final class ResultTable {
             for (String key : header.subList(1, header.indexOf(SEED_COLUMN))) settings.put(key, row.getField(key));
             points.computeIfAbsent(settings, unused -> new ArrayList<>()).add(row);
         }
-        List<String> metrics = header.isEmpty() ? header : header.subList(header.indexOf(SEED_COLUMN) + 1, header.size() - 1);
+        List<String> metrics =
+                header.isEmpty() ? header : header.subList(header.indexOf(SEED_COLUMN) + 1, header.size() - 1);
         List<Point> result = new ArrayList<>();
         points.forEach((settings, rows) -> {
             Map<String, Point.Stats> values = new LinkedHashMap<>();
             for (String metric : metrics)
                 values.put(
                         metric,
-                        Point.Stats.of(rows.stream()
-                                .map(row -> row.getField(metric))
-                                .toList()));
+                        Point.Stats.of(
+                                rows.stream().map(row -> row.getField(metric)).toList()));
             Map<Long, String> failures = new LinkedHashMap<>();
             for (NamedCsvRecord row : rows)
                 if (!row.getField(FAILURE_COLUMN).isEmpty())

@@ -46,9 +46,7 @@ public record Run(String source, String scenarioText, Map<String, String> settin
             return new Result(
                     metrics.stream().map(name -> "").toList(), message.strip().replaceAll("\\R+\\s*", "; "));
         } catch (OutOfMemoryError e) {
-            throw new IllegalStateException(
-                    "out of memory: use fewer --threads, or set GRAPEVINE_OPTS=-Xmx...",
-                    e);
+            throw new IllegalStateException("out of memory: use fewer --threads, or set GRAPEVINE_OPTS=-Xmx...", e);
         }
     }
 

@@ -3,7 +3,8 @@ package dev.grapevine.cli.sweep;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigList; import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigList;
+import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import dev.grapevine.sim.scenario.Scenario;
@@ -94,11 +95,11 @@ public final class Sweep {
         });
         scenario = file.hasPath("scenario") ? file.getString("scenario") : "plan";
         scenarioText = Scenario.text(scenario);
-        if (file.hasPath("set")) forEachLeaf("", file.getObject("set"), (key, value) -> fixedSettings.put(key, Axis.render(value)));
+        if (file.hasPath("set"))
+            forEachLeaf("", file.getObject("set"), (key, value) -> fixedSettings.put(key, Axis.render(value)));
         double count = file.hasPath("seeds") ? file.getDouble("seeds") : 3;
         seeds = (int) count;
-        if (seeds < 1 || seeds != count)
-            throw Axis.invalid(file.getValue("seeds"), "seeds must be a positive integer");
+        if (seeds < 1 || seeds != count) throw Axis.invalid(file.getValue("seeds"), "seeds must be a positive integer");
         metrics = file.hasPath("metrics") ? List.copyOf(file.getStringList("metrics")) : DEFAULT_METRICS;
         if (metrics.isEmpty()) throw Axis.invalid(file.getValue("metrics"), "metrics must not be empty");
         ConfigValue vary = file.hasPath("vary")
@@ -131,8 +132,7 @@ public final class Sweep {
             String text = LIBRARY.contains(source) ? resource(source + ".conf") : Files.readString(Path.of(source));
             return new Sweep(source, ConfigFactory.parseString(text, options).resolve());
         } catch (IOException e) {
-            throw new SweepException(
-                    source + ": no such file; built-in sweeps: " + String.join(", ", LIBRARY));
+            throw new SweepException(source + ": no such file; built-in sweeps: " + String.join(", ", LIBRARY));
         } catch (ConfigException e) {
             throw new SweepException(
                     String.valueOf(e.getMessage()).lines().findFirst().orElse(source));

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.cli.Main;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipSettings.Profile;
-import dev.grapevine.membership.Member; import dev.grapevine.membership.Status;
+import dev.grapevine.membership.Status;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingException;
 import dev.grapevine.rumor.Rumor;
@@ -97,8 +98,7 @@ class ClusterReplayIT {
     @Test
     void whatIfSimulatesTheRecordingWithMoreNodes() {
         StringWriter out = new StringWriter();
-        String[] args = {
-            "sim", "what-if", directory.toString(), "--nodes", "x3", "--set", "probe.interval=1s", "--json"
+        String[] args = {"sim", "what-if", directory.toString(), "--nodes", "x3", "--set", "probe.interval=1s", "--json"
         };
         assertThat(Main.run(new PrintWriter(out), new PrintWriter(out), args)).isZero();
         JsonNode result = JsonMapper.builder().build().readTree(out.toString());
@@ -109,9 +109,8 @@ class ClusterReplayIT {
                 .contains("hosts = 3");
         assertThat(result.get("variants"))
                 .hasSize(3)
-                .allSatisfy(
-                        variant -> assertThat(variant.get("detectionSeconds").asDouble())
-                                .isPositive());
+                .allSatisfy(variant ->
+                        assertThat(variant.get("detectionSeconds").asDouble()).isPositive());
     }
 
     @Test

@@ -75,7 +75,8 @@ class EverythingIsRecordableTest {
             case Class<?> recordType
             when recordType.isRecord() -> {
                 if (!visited.add(recordType)) return;
-                for (RecordComponent component : recordType.getRecordComponents()) visit(component.getGenericType(), path + "." + component.getName());
+                for (RecordComponent component : recordType.getRecordComponents())
+                    visit(component.getGenericType(), path + "." + component.getName());
             }
             case Class<?> sealedType
             when sealedType.isSealed() -> {

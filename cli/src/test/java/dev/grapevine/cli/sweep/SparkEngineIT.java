@@ -25,7 +25,8 @@ class SparkEngineIT {
 
     @Test
     void aSweepWritesTheSameTableAsOnThreads(@TempDir Path directory) throws IOException {
-        Sweep sweep = Sweep.read(Files.writeString(directory.resolve("sweep.conf"), SweepTest.SMALL).toString());
+        Sweep sweep = Sweep.read(Files.writeString(directory.resolve("sweep.conf"), SweepTest.SMALL)
+                .toString());
         Path onThreads = directory.resolve("threads.csv");
         Path onSpark = directory.resolve("spark.csv");
         new ResultTable(sweep, onThreads).fill(new ThreadEngine(1), () -> false, seconds -> {});
@@ -36,6 +37,7 @@ class SparkEngineIT {
     @Test
     void aSeedSearchFindsTheFirstFailingSeed() {
         Map<String, String> settings = Map.of("nodes", "6", "duration", "9s", "expect.detect-p999", "1s");
-        assertThat(ParallelSeedSearch.firstFailing(spark, "plan", settings, 3, 2, () -> false, () -> {})).hasValue(3);
+        assertThat(ParallelSeedSearch.firstFailing(spark, "plan", settings, 3, 2, () -> false, () -> {}))
+                .hasValue(3);
     }
 }

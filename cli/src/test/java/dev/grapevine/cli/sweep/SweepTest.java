@@ -30,7 +30,8 @@ class SweepTest {
     Path directory;
 
     private Sweep sweep(String text) throws IOException {
-        return Sweep.read(Files.writeString(directory.resolve("mine.conf"), text).toString());
+        return Sweep.read(
+                Files.writeString(directory.resolve("mine.conf"), text).toString());
     }
 
     @ParameterizedTest(name = "{0}")
@@ -153,7 +154,8 @@ class SweepTest {
     @ValueSource(strings = {"my notes", "my notes\n", "sweep,seed\n"})
     void anUnrelatedFileIsLeftUntouched(String text) throws IOException {
         Path notes = Files.writeString(directory.resolve("notes.txt"), text);
-        assertThatThrownBy(() -> new ResultTable(sweep("seeds = 1"), notes)).hasMessageContaining("not a result table of this sweep");
+        assertThatThrownBy(() -> new ResultTable(sweep("seeds = 1"), notes))
+                .hasMessageContaining("not a result table of this sweep");
         assertThat(notes).hasContent(text);
     }
 

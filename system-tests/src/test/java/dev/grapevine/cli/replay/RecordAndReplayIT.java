@@ -17,7 +17,8 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays; import java.util.Base64;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -131,7 +132,8 @@ class RecordAndReplayIT {
     @Test
     void aChangedDatagramIsReportedAtItsInput() throws IOException {
         Path copy = copyOfNode0("changed-datagram");
-        long inputIndex = SegmentEditor.corruptDatagramWithEffects(SegmentEditor.files(copy).getFirst(), 25);
+        long inputIndex = SegmentEditor.corruptDatagramWithEffects(
+                SegmentEditor.files(copy).getFirst(), 25);
         Replay replay = replay(copy);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
         Divergence difference = replay.divergence();
@@ -149,7 +151,8 @@ class RecordAndReplayIT {
         assertThat(replay.divergence().input()).isLessThan(20);
 
         Path setting = copyOfNode0("other-setting");
-        SegmentEditor.changeName(SegmentEditor.files(setting).getFirst()); // "node-0" becomes "node-x" within the settings
+        SegmentEditor.changeName(
+                SegmentEditor.files(setting).getFirst()); // "node-0" becomes "node-x" within the settings
         replay = replay(setting);
         assertThat(replay.state()).isEqualTo(Replay.State.DIFFERENT);
         assertThat(replay.divergence().input()).isLessThan(20);
@@ -171,7 +174,8 @@ class RecordAndReplayIT {
                     .hasMessageContaining("changed-byte/000000.gvr")
                     .satisfies(error -> {
                         if (corruptOffset < 8) return;
-                        int reportedOffset = Integer.parseInt(error.getMessage().replaceAll(".*at byte (\\d+).*", "$1"));
+                        int reportedOffset =
+                                Integer.parseInt(error.getMessage().replaceAll(".*at byte (\\d+).*", "$1"));
                         assertThat(corruptOffset).isBetween(reportedOffset, reportedOffset + 70_000);
                     });
         }

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch; import java.util.concurrent.TimeUnit; import java.util.function.UnaryOperator;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /** Records a cluster on real sockets that exercises most features. */
 final class RecordedCluster {
@@ -64,7 +66,8 @@ final class RecordedCluster {
             cluster.get(0)
                     .awaitMembers(
                             members -> members.stream()
-                                    .anyMatch(member -> member.name().equals("node-3") && member.status() == Status.LEFT),
+                                    .anyMatch(
+                                            member -> member.name().equals("node-3") && member.status() == Status.LEFT),
                             timeout);
         } finally {
             for (Grapevine node : cluster) node.kill();

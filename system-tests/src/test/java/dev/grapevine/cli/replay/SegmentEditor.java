@@ -11,7 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator; import java.util.stream.Stream;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /** Modifies recording segments while keeping their checksums valid. */
@@ -30,7 +31,8 @@ final class SegmentEditor {
     /** Returns the offset of each record. */
     static List<Integer> recordOffsets(byte[] segment) {
         List<Integer> offsets = new ArrayList<>();
-        for (int offset = 8; offset < segment.length; offset += FRAME_HEADER_BYTES + length(segment, offset)) offsets.add(offset);
+        for (int offset = 8; offset < segment.length; offset += FRAME_HEADER_BYTES + length(segment, offset))
+            offsets.add(offset);
         return offsets;
     }
 
@@ -94,8 +96,7 @@ final class SegmentEditor {
                 settings);
     }
 
-    private static void replaceHeader(Path file, UnaryOperator<Entry.Header> change)
-            throws IOException {
+    private static void replaceHeader(Path file, UnaryOperator<Entry.Header> change) throws IOException {
         byte[] segment = Files.readAllBytes(file);
         EntryDecoder decoder = new EntryDecoder(ByteBuffer.wrap(segment), "segment", KeyFinder.NONE);
         Entry.Header old = (Entry.Header) decoder.next();
