@@ -287,9 +287,9 @@ final class FullReconciliation {
         if (session.seen == null) session.seen = store.logs.vector(referenced, log -> log.complete);
         session.queue.addAll(session.changed);
         session.changed.clear();
-        session.queue.addAll(keys(fetch.allOthers() ? ids.others(fetch.ids()) : fetch.ids()));
+        session.queue.addAll(keys(fetch.allOthers() ? ids.localOnly(fetch.ids()) : fetch.ids()));
         session.queue.addAll(fetch.keys());
-        if (fetch.allOthers()) session.lacking = ids.unknown(fetch.ids());
+        if (fetch.allOthers()) session.lacking = ids.remoteOnly(fetch.ids());
         session.responsePending = true;
     }
 

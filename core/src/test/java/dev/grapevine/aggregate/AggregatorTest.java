@@ -27,7 +27,7 @@ class AggregatorTest {
         return TestRuns.seeds(1, 4);
     }
 
-    private static double[] values(AggregateCluster cluster, int count) {
+    private static double[] addNodesWithRandomValues(AggregateCluster cluster, int count) {
         double[] values = new double[count];
         for (int i = 0; i < count; i++) {
             values[i] = Math.exp(3 * cluster.net.random().nextDouble());
@@ -61,7 +61,7 @@ class AggregatorTest {
     @CsvSource({"1, 0", "2, 0.3", "3, 0", "50, 0", "200, 0.1", "200, 0.2"})
     void everyNodeKnowsCountSumMeanExtremesAndQuantilesAtTheEndOfAnEpoch(int nodes, double loss) {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, loss, SECOND / 500, nodes);
-        double[] values = values(cluster, nodes);
+        double[] values = addNodesWithRandomValues(cluster, nodes);
         cluster.net.runUntil(EPOCH + 2 * SECOND);
         assertAccurate(cluster, values, 2e-3);
     }
@@ -70,22 +70,22 @@ class AggregatorTest {
     @ValueSource(longs = {1, 2, 3})
     void theNextEpochRestoresLostMass(long seed) {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.05, SECOND / 500, seed);
-        double[] values = values(cluster, 100);
+        double[] values = addNodesWithRandomValues(cluster, 100);
         cluster.net.runUntil(SECOND * 4);
-        double[] left = Arrays.copyOfRange(values, 30, 130);
+        double[] liveValues = Arrays.copyOfRange(values, 30, 130);
         for (int i = 0; i < 30; i++) {
             cluster.net.crash(i);
-            left[70 + i] = Math.exp(cluster.net.random().nextDouble());
-            cluster.add(left[70 + i]);
+            liveValues[70 + i] = Math.exp(cluster.net.random().nextDouble());
+            cluster.add(liveValues[70 + i]);
         }
         cluster.net.runUntil(2 * EPOCH + 2 * SECOND);
-        assertAccurate(cluster, left, 2e-3);
+        assertAccurate(cluster, liveValues, 2e-3);
     }
 
     @Test
     void aChangedValueCountsFromTheNextEpochOn() {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 9);
-        double[] values = values(cluster, 20);
+        double[] values = addNodesWithRandomValues(cluster, 20);
         cluster.net.runUntil(SECOND);
         for (int i = 0; i < 20; i++) cluster.contribute(i, values[i] += 100);
         cluster.net.submit(7, new AggregateCommand.Withdraw(NAME));
@@ -101,7 +101,7 @@ class AggregatorTest {
     @Test
     void aFirstValueCountsImmediatelyEarlyInAnEpoch() {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0.2, SECOND / 1000, 11);
-        double[] values = values(cluster, 20);
+        double[] values = addNodesWithRandomValues(cluster, 20);
         int late = cluster.net.add();
         cluster.net.runUntil(4 * SECOND); // the node takes part without a value by now
         double[] all = Arrays.copyOf(values, 21);
@@ -149,7 +149,7 @@ class AggregatorTest {
     @Test
     void nodesWithoutAValueTakePart() {
         AggregateCluster cluster = new AggregateCluster(Aggregator.CYCLES_PER_EPOCH, 0, SECOND / 1000, 10);
-        values(cluster, 40);
+        addNodesWithRandomValues(cluster, 40);
         int idle = cluster.net.add();
         cluster.net.runUntil(EPOCH + 2 * SECOND);
         AggregateResult result = cluster.net.node(idle).aggregates.get(NAME).completed;

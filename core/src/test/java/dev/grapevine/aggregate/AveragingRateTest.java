@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** How fast all nodes learn the mean, compared with the published rates. */
+/** Compares the convergence rate of gossip averaging with published rates. */
 class AveragingRateTest {
     private static final long CYCLE = Aggregator.CYCLE_NANOS;
     private static final double[] ACCURACIES = {1e-2, 1e-3, 1e-6};
 
-    private record Rates(double factor, double[] cycles) {}
+    private record Rates(double varianceFactor, double[] cycles) {}
 
     private static Rates pushPull(int nodes, int seeds, double loss, long latencyNanos) {
         double logFactor = 0;
@@ -22,41 +22,44 @@ class AveragingRateTest {
         for (int seed = 0; seed < seeds; seed++) {
             AggregateCluster cluster = new AggregateCluster(1000, loss, latencyNanos, seed);
             double sum = 0;
-            double squares = 0;
+            double sumOfSquares = 0;
             for (int i = 0; i < nodes; i++) {
                 double value = 100 + 10 * cluster.net.random().nextDouble();
                 cluster.add(value);
                 sum += value;
-                squares += value * value;
+                sumOfSquares += value * value;
             }
             double mean = sum / nodes;
-            double deviation = Math.sqrt(squares / nodes - mean * mean);
-            double first = 0;
-            double last = 0;
+            double deviation = Math.sqrt(sumOfSquares / nodes - mean * mean);
+            double earlyError = 0;
+            double lateError = 0;
             for (int cycle = 1; cycle <= 25; cycle++) {
                 cluster.net.runUntil(cycle * CYCLE);
                 double error = cluster.error(mean, AggregateResult::mean) / deviation;
                 for (int i = 0; i < ACCURACIES.length; i++) if (error > ACCURACIES[i]) cycles[i]++;
-                if (cycle == 2) first = error;
-                if (cycle == 20) last = error;
+                if (cycle == 2) earlyError = error;
+                if (cycle == 20) lateError = error;
             }
-            logFactor += 2 * Math.log(last / first) / 18;
+            logFactor += 2 * Math.log(lateError / earlyError) / 18;
         }
         for (int i = 0; i < cycles.length; i++) cycles[i] = cycles[i] / seeds + 1;
         return new Rates(Math.exp(logFactor / seeds), cycles);
     }
 
-    /** Theory: 1/(2√e) = 0.3033; simulated elsewhere: 0.294, and 8, 12 and 23 cycles. */
+    /**
+     * Checks the factor by which the variance shrinks per cycle. Theory gives 1/(2√e) = 0.3033. An independent
+     * simulation gives 0.294, and 8, 12 and 23 cycles to reach the three {@link #ACCURACIES}.
+     */
     @Test
     void pushPullDividesTheVarianceAsPublished() {
         Rates rates = pushPull(1000, 3, 0, 0);
-        assertThat(rates.factor()).isBetween(0.294 * 0.98, 0.3033 * 1.02);
+        assertThat(rates.varianceFactor()).isBetween(0.294 * 0.98, 0.3033 * 1.02);
         assertThat(rates.cycles()[0]).isCloseTo(8, within(0.5));
         assertThat(rates.cycles()[1]).isCloseTo(12, within(0.5));
         assertThat(rates.cycles()[2]).isCloseTo(23, within(0.7));
     }
 
-    /** The goal is an error of a millionth of the deviation within 24 cycles. */
+    /** The error must fall to a millionth of the initial standard deviation within 24 cycles. */
     @Test
     void tenPercentLossHardlySlowsTheExchange() {
         Rates rates = pushPull(1000, 2, 0.1, 2_000_000);
@@ -71,37 +74,37 @@ class AveragingRateTest {
         double[] rounds = new double[ACCURACIES.length];
         for (int seed = 0; seed < seeds; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
-            List<PushSum> all = new ArrayList<>();
+            List<PushSum> cluster = new ArrayList<>();
             double sum = 0;
-            double squares = 0;
+            double sumOfSquares = 0;
             for (int i = 0; i < nodes; i++) {
                 double value = random.nextDouble();
                 sum += value;
-                squares += value * value;
-                all.add(new PushSum(value));
+                sumOfSquares += value * value;
+                cluster.add(new PushSum(value));
             }
             double mean = sum / nodes;
-            double deviation = Math.sqrt(squares / nodes - mean * mean);
-            double first = 0;
-            double last = 0;
+            double deviation = Math.sqrt(sumOfSquares / nodes - mean * mean);
+            double earlyError = 0;
+            double lateError = 0;
             for (int round = 1; round <= 50; round++) {
                 List<PushSum.Half> halves = new ArrayList<>();
-                for (PushSum node : all) halves.add(node.split());
+                for (PushSum node : cluster) halves.add(node.split());
                 for (int i = 0; i < nodes; i++) {
                     int to = random.nextInt(nodes - 1);
-                    all.get(to < i ? to : to + 1).add(halves.get(i));
+                    cluster.get(to < i ? to : to + 1).add(halves.get(i));
                 }
                 double error = 0;
-                for (PushSum node : all) error += (node.estimate() - mean) * (node.estimate() - mean);
+                for (PushSum node : cluster) error += (node.estimate() - mean) * (node.estimate() - mean);
                 error = Math.sqrt(error / nodes) / deviation;
                 for (int i = 0; i < ACCURACIES.length; i++) if (error > ACCURACIES[i]) rounds[i]++;
-                if (round == 10) first = error;
-                if (round == 40) last = error;
+                if (round == 10) earlyError = error;
+                if (round == 40) lateError = error;
             }
-            logFactor += 2 * Math.log(last / first) / 30;
+            logFactor += 2 * Math.log(lateError / earlyError) / 30;
         }
-        double factor = Math.exp(logFactor / seeds);
-        assertThat(factor).isCloseTo(0.5, within(0.01));
+        double varianceFactor = Math.exp(logFactor / seeds);
+        assertThat(varianceFactor).isCloseTo(0.5, within(0.01));
         assertThat(rounds[0] / seeds + 1).isCloseTo(15, within(0.7));
         assertThat(rounds[1] / seeds + 1).isCloseTo(22, within(0.7));
         assertThat(rounds[2] / seeds + 1).isCloseTo(42, within(0.7));

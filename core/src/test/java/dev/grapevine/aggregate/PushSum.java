@@ -17,8 +17,8 @@ public final class PushSum {
     /**
      * Half of a node's mass.
      *
-     * @param sum of values
-     * @param weight of nodes
+     * @param sum its share of the sum of all values
+     * @param weight its share of the number of nodes
      */
     public record Half(double sum, double weight) {}
 

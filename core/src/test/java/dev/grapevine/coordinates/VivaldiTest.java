@@ -58,8 +58,11 @@ class VivaldiTest {
         return errors;
     }
 
-    /** Checks the median of seven runs, because the reference's bounds are tight for its single seed. */
-    private static void assertWithin(int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> trueRtt) {
+    /**
+     * Asserts bounds on the mean and maximum relative error. Uses the median of seven runs, because Serf's bounds are
+     * tuned to its single seed.
+     */
+    private static void assertErrorBelow(int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         double[] means = new double[7];
         double[] maxima = new double[7];
         for (int run = 0; run < 7; run++) {
@@ -74,41 +77,41 @@ class VivaldiTest {
     }
 
     @Test
-    void aLine() {
-        assertWithin(10, 0.0031, 0.0130, (i, j) -> 10 * MS * Math.abs(i - j));
+    void convergesOnALineTopology() {
+        assertErrorBelow(10, 0.0031, 0.0130, (i, j) -> 10 * MS * Math.abs(i - j));
     }
 
     @Test
-    void aGrid() {
-        assertWithin(25, 0.0016, 0.0230, (i, j) -> 10 * MS * Math.hypot(i % 5 - j % 5, i / 5 - j / 5));
+    void convergesOnAGridTopology() {
+        assertErrorBelow(25, 0.0016, 0.0230, (i, j) -> 10 * MS * Math.hypot(i % 5 - j % 5, i / 5 - j / 5));
     }
 
     @Test
-    void twoSitesFarApart() {
-        assertWithin(25, 0.00006, 0.00048, (i, j) -> (i <= 12) == (j <= 12) ? MS : 11 * MS);
+    void convergesOnTwoDistantSites() {
+        assertErrorBelow(25, 0.00006, 0.00048, (i, j) -> (i <= 12) == (j <= 12) ? MS : 11 * MS);
     }
 
     @Test
-    void aCircleAroundAHub() {
-        assertWithin(25, 0.0028, 0.064, (i, j) -> {
-            if (i == 0 || j == 0) return 2 * 100 * MS; // the hub is as far from all as they are from the opposite side
+    void convergesOnACircleAroundAHub() {
+        assertErrorBelow(25, 0.0028, 0.064, (i, j) -> {
+            if (i == 0 || j == 0) return 2 * 100 * MS; // the hub is one diameter away from every other node
             double angle = 2 * Math.PI * (i - j) / 25;
             return 2 * 100 * MS * Math.abs(Math.sin(angle / 2)) + 1e-9;
         });
     }
 
     @Test
-    void randomDistances() {
+    void convergesOnRandomDistances() {
         double[][] rtt = new double[25][25];
         RandomGenerator random = random(1);
         for (int i = 0; i < 25; i++)
             for (int j = 0; j < i; j++) rtt[i][j] = rtt[j][i] = (100 + random.nextGaussian() * 10) * MS;
-        assertWithin(25, 0.075, 0.33, (i, j) -> rtt[i][j]);
+        assertErrorBelow(25, 0.075, 0.33, (i, j) -> rtt[i][j]);
     }
 
     /**
-     * 1740 hosts: sites in a plane of 80 ms, an access link of a few ms each, and a path that is up to a tenth longer
-     * or shorter.
+     * Places 1740 hosts at sites on an 8 by 4 grid with 20 ms spacing. Each host has an access link of a few ms, and
+     * each path is up to 15% longer or shorter than the direct one.
      */
     @Test
     void aSyntheticInternetOf1740HostsIsEstimatedWithinElevenPercent() {

@@ -27,10 +27,10 @@ class AddressTest {
         "::ffff:10.0.0.1, 10.0.0.1:9",
         "64:ff9b::192.0.2.33, [64:ff9b::c000:221]:9",
     })
-    void anAddressIsParsedFromAnyFormAndFormattedCanonically(String text, String written) {
+    void anAddressIsParsedFromAnyFormAndFormattedCanonically(String text, String canonical) {
         Address address = Address.parse(text, 9);
-        assertThat(address).hasToString(written);
-        assertThat(Address.parse(written, 1)).isEqualTo(address);
+        assertThat(address).hasToString(canonical);
+        assertThat(Address.parse(canonical, 1)).isEqualTo(address);
         assertThat(Address.of(address.ip(), address.port())).isEqualTo(address);
     }
 

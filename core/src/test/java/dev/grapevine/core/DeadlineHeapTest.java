@@ -23,24 +23,24 @@ class DeadlineHeapTest {
         }
         for (int step = 0; step < 20_000; step++) {
             int index = random.nextInt(model.length);
-            long at = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextInt(500);
+            long deadlineNanos = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextInt(500);
             if (random.nextInt(8) == 0) {
                 heap.remove(alarms.get(index));
                 model[index] = Long.MAX_VALUE;
             } else {
-                heap.set(alarms.get(index), at);
-                model[index] = at;
+                heap.set(alarms.get(index), deadlineNanos);
+                model[index] = deadlineNanos;
             }
-            long first = Long.MAX_VALUE;
-            int set = 0;
+            long earliest = Long.MAX_VALUE;
+            int scheduled = 0;
             for (long deadline : model) {
-                first = Math.min(first, deadline);
-                if (deadline != Long.MAX_VALUE) set++;
+                earliest = Math.min(earliest, deadline);
+                if (deadline != Long.MAX_VALUE) scheduled++;
             }
-            assertThat(heap.nextDeadlineNanos()).isEqualTo(first);
-            assertThat(heap.size()).isEqualTo(set);
+            assertThat(heap.nextDeadlineNanos()).isEqualTo(earliest);
+            assertThat(heap.size()).isEqualTo(scheduled);
             Integer due = heap.peekDue(250);
-            if (first <= 250) assertThat(model[due]).isEqualTo(first);
+            if (earliest <= 250) assertThat(model[due]).isEqualTo(earliest);
             else assertThat(due).isNull();
         }
     }

@@ -13,7 +13,7 @@ class TimersTest {
     private final Timers<String> timers = new Timers<>();
 
     @Test
-    void timersFallDueByDeadlineAndThenInTheOrderOfSetting() {
+    void timersFireInDeadlineOrderThenInInsertionOrder() {
         timers.set("late", 20);
         timers.set("first", 10);
         timers.set("second", 10);
@@ -38,7 +38,7 @@ class TimersTest {
     }
 
     @Test
-    void aCancelledTimerNeverFallsDue() {
+    void aCancelledTimerNeverFires() {
         timers.set("gone", 10);
         assertThat(timers.cancel("gone")).isTrue();
         assertThat(timers.cancel("gone")).isFalse();

@@ -38,13 +38,13 @@ import org.jspecify.annotations.Nullable;
  * @param <P> the protocol
  */
 public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>> {
-    /** Creates the machine for each start of a node. */
+    /** Creates the protocol instance each time a node starts. */
     public interface Factory<P> {
-        /** Creates the protocol; {@code self} has a generation that grows with each start. */
+        /** Creates the protocol. The generation of {@code self} increases with each restart. */
         P create(Member self, SplittableGenerator random);
     }
 
-    /** Observes a running net. */
+    /** Callbacks for observing the simulation. */
     public interface Observer<M> {
         /** Called when a node sends a message, which may be lost. */
         default void sent(int from, int to, M message, int sizeBytes) {}
@@ -89,7 +89,10 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
         record StreamFailure(int peer) implements Action {}
 
-        /** A message in flight; {@code stream} numbers the pair's connections, and is -1 for a datagram. */
+        /**
+         * A message in flight. {@code stream} is the number of the connection between the two nodes, which increases
+         * with each stream failure; -1 for a datagram.
+         */
         record Arrival(int from, byte[] bytes, int stream) implements Action {}
     }
 
@@ -109,14 +112,14 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         P machine;
         boolean up = true;
         int group;
-        long tickNanos = Long.MAX_VALUE;
-        long noticeNanos = Long.MIN_VALUE;
+        long nextTickNanos = Long.MAX_VALUE;
+        long membershipUpdateAtNanos = Long.MIN_VALUE;
         long pausedUntilNanos;
-        long suspendedNanos; // how far its monotonic clock is behind
-        int live = 1;
+        long suspendedNanos; // total time suspended, by which its monotonic clock lags
+        int liveCount = 1;
         long skewMillis;
         WallClock clock = new WallClock();
-        List<Member> members = List.of(); // as this node knows them, by index
+        List<Member> members = List.of(); // this node's view, by node index
         MemberSnapshot snapshot = MemberSnapshot.EMPTY;
         boolean snapshotStale = true;
 
@@ -144,13 +147,13 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
         @Override
         public @Nullable Member member(String name) {
-            Integer known = byName.get(name);
-            return known == null || known >= members.size() ? null : members.get(known);
+            Integer index = indexByName.get(name);
+            return index == null || index >= members.size() ? null : members.get(index);
         }
 
         @Override
         public int liveMembers() {
-            return live;
+            return liveCount;
         }
 
         @Override
@@ -188,29 +191,33 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private final Factory<P> factory;
     private final SplittableGenerator random;
     private final List<Node> nodes = new ArrayList<>();
-    private final Map<String, Integer> byName = new HashMap<>(); // looked up, never iterated
-    private final Map<Integer, List<Member>> groupViews = new HashMap<>(); // by group; likewise
-    private final Map<Long, Long> streamFreeNanos = new HashMap<>(); // by pair; likewise
-    private final Map<Long, Integer> streamFailures = new HashMap<>(); // by pair; likewise
-    private final Map<Long, Reply> replies = new HashMap<>(); // likewise
+    private final Map<String, Integer> indexByName = new HashMap<>(); // No map here is iterated, so hash order cannot affect a run.
+    private final Map<Integer, List<Member>> groupViews = new HashMap<>(); // by partition group
+    private final Map<Long, Long> lastStreamArrivalNanos = new HashMap<>(); // by node pair; keeps streams in order
+    private final Map<Long, Integer> streamFailures = new HashMap<>(); // by node pair
+    private final Map<Long, Reply> replies = new HashMap<>(); // by command id
     private final PriorityQueue<Scheduled> queue = new PriorityQueue<>();
     private final List<Published> events = new ArrayList<>();
     private Observer<M> observer = new Observer<>() {};
     private BiPredicate<Integer, Integer> packetFilter = (from, to) -> true;
-    private double loss;
-    private double duplicates;
+    private double lossRate;
+    private double duplicationRate;
     private long minDelayNanos = 200_000;
     private long maxDelayNanos = 5_000_000;
-    private long noticeNanos;
+    private long detectionDelayNanos;
     private boolean reportsChanges = true;
-    private long probeNanos = 1_000_000_000L;
+    private long probeIntervalNanos = 1_000_000_000L;
     private long nowNanos;
     private long order;
-    private long lastCommand;
+    private long lastCommandId;
     private long messages;
     private long bytes;
 
-    /** @param decoder reads the bytes of one message */
+    /**
+     * Creates an empty network.
+     *
+     * @param decoder decodes one message
+     */
     public ProtocolNet(Function<ByteBuffer, M> decoder, Factory<P> factory, long seed) {
         this.decoder = decoder;
         this.factory = factory;
@@ -227,12 +234,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     /** Sets the packet loss rate. */
     public void loss(double rate) {
-        loss = rate;
+        lossRate = rate;
     }
 
     /** Sets the packet duplication rate. */
     public void duplicates(double rate) {
-        duplicates = rate;
+        duplicationRate = rate;
     }
 
     /** Sets the shortest and longest delay of a message; 0.2 to 5 ms by default. */
@@ -241,21 +248,22 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         this.maxDelayNanos = maxDelayNanos;
     }
 
-    /** Sets the time within which each node learns of a change; 0 by default. */
+    /** Sets the maximum delay until a node learns of a membership change; 0 by default. */
     public void detectionDelay(long nanos) {
-        noticeNanos = nanos;
+        detectionDelayNanos = nanos;
     }
 
     /**
-     * Sets whether nodes get an input for each member change, which is the default. Large networks are faster without.
+     * Sets whether nodes receive a {@code MembershipChanged} input for each change; true by default. Disabling it
+     * speeds up large networks.
      */
-    public void reportChanges(boolean reports) {
-        reportsChanges = reports;
+    public void reportChanges(boolean enabled) {
+        reportsChanges = enabled;
     }
 
-    /** Sets the time between probes; a second by default. After 0 there are no more probes. */
+    /** Sets the probe interval; one second by default. 0 disables probing. */
     public void probe(long nanos) {
-        probeNanos = nanos;
+        probeIntervalNanos = nanos;
     }
 
     /** Replaces the observer. */
@@ -272,12 +280,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         Address address = Address.ipv4(0x0A00_0000 + index, 7946);
         Member self = new Member(name, 1, 0, Status.ALIVE, address, Tags.NONE, 1, 1);
         nodes.add(new Node(index, self, random.split()));
-        byName.put(name, index);
-        started(nodes.get(index));
+        indexByName.put(name, index);
+        onStarted(nodes.get(index));
         return index;
     }
 
-    /** Adds this many nodes. */
+    /** Adds {@code count} nodes. */
     public void add(int count) {
         for (int i = 0; i < count; i++) add();
     }
@@ -299,13 +307,13 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         node.up = true;
         node.members = List.of();
         node.snapshotStale = true;
-        node.tickNanos = Long.MAX_VALUE;
-        started(node);
+        node.nextTickNanos = Long.MAX_VALUE;
+        onStarted(node);
     }
 
-    private void started(Node node) {
+    private void onStarted(Node node) {
         node.clock.update(node.epochMillis(), node.nowNanos());
-        if (probeNanos > 0) schedule(nowNanos + 1 + node.random.nextLong(probeNanos), node, new Action.Probe());
+        if (probeIntervalNanos > 0) schedule(nowNanos + 1 + node.random.nextLong(probeIntervalNanos), node, new Action.Probe());
         membershipChanged();
         scheduleTick(node);
     }
@@ -347,7 +355,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     }
 
     /** Changes a node's tags. */
-    public void tag(int index, Tags tags) {
+    public void setTags(int index, Tags tags) {
         Node node = nodes.get(index);
         Member before = node.self;
         node.self = new Member(
@@ -362,8 +370,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         membershipChanged();
     }
 
-    /** Gives a node another port. Messages to the old one still reach it. */
-    public void move(int index, int port) {
+    /** Changes a node's advertised port. Messages to the old port still reach it. */
+    public void changePort(int index, int port) {
         Node node = nodes.get(index);
         Address address = Address.ipv4(0x0A00_0000 + index, port);
         node.self = node.self.withAddress(address, node.self.incarnation() + 1);
@@ -378,9 +386,9 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private void membershipChanged() {
         groupViews.clear();
         for (Node node : nodes) {
-            long at = nowNanos + (noticeNanos == 0 ? 0 : random.nextLong(noticeNanos + 1));
-            if (at == node.noticeNanos) continue;
-            node.noticeNanos = at;
+            long at = nowNanos + (detectionDelayNanos == 0 ? 0 : random.nextLong(detectionDelayNanos + 1));
+            if (at == node.membershipUpdateAtNanos) continue;
+            node.membershipUpdateAtNanos = at;
             schedule(at, node, new Action.MembershipUpdate());
         }
     }
@@ -389,35 +397,35 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return groupViews.computeIfAbsent(group, ignored -> {
             List<Member> members = new ArrayList<>(nodes.size());
             for (Node node : nodes) {
-                boolean reached = node.up && node.group == group;
-                members.add(reached ? node.self : node.self.withStatus(Status.FAILED, node.self.incarnation()));
+                boolean reachable = node.up && node.group == group;
+                members.add(reachable ? node.self : node.self.withStatus(Status.FAILED, node.self.incarnation()));
             }
             return members;
         });
     }
 
     private void updateMembership(Node node) {
-        node.noticeNanos = Long.MIN_VALUE;
+        node.membershipUpdateAtNanos = Long.MIN_VALUE;
         List<Member> before = node.members;
-        List<Member> now = groupView(node.group);
-        node.members = now;
+        List<Member> current = groupView(node.group);
+        node.members = current;
         node.snapshotStale = true;
-        node.live = 0;
-        for (Member member : now) if (member.isLive()) node.live++;
-        for (int i = 0; reportsChanges && i < now.size(); i++) {
+        node.liveCount = 0;
+        for (Member member : current) if (member.isLive()) node.liveCount++;
+        for (int i = 0; reportsChanges && i < current.size(); i++) {
             Member old = i < before.size() ? before.get(i) : null;
-            Member member = now.get(i);
+            Member member = current.get(i);
             if (!member.equals(old)) handle(node, new Input.MembershipChanged<>(change(old, member)));
         }
     }
 
-    private MemberChanged change(@Nullable Member before, Member now) {
+    private MemberChanged change(@Nullable Member before, Member after) {
         Kind kind = before == null ? Kind.JOINED : Kind.UPDATED;
-        if (!now.isLive()) kind = Kind.FAILED;
+        if (!after.isLive()) kind = Kind.FAILED;
         else if (before != null && !before.isLive()) kind = Kind.RETURNED;
         Evidence evidence = new Evidence(
-                nowNanos, now.status(), now.incarnation(), now.name(), List.of(), List.of(), 0, null, 0, "");
-        return new MemberChanged(kind, now, before, evidence);
+                nowNanos, after.status(), after.incarnation(), after.name(), List.of(), List.of(), 0, null, 0, "");
+        return new MemberChanged(kind, after, before, evidence);
     }
 
     // ---- the application
@@ -425,7 +433,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     /** Passes a command to a node. */
     public Reply submit(int node, C command) {
         Reply reply = new Reply();
-        long id = ++lastCommand;
+        long id = ++lastCommandId;
         replies.put(id, reply);
         try {
             inject(node, new Input.CommandReceived<>(id, command));
@@ -483,13 +491,13 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         boolean sameGeneration = entry.generation() == node.self.generation();
         switch (entry.action()) {
             case Action.Tick() -> {
-                if (!sameGeneration || node.tickNanos > nowNanos) return;
-                node.tickNanos = Long.MAX_VALUE;
+                if (!sameGeneration || node.nextTickNanos > nowNanos) return;
+                node.nextTickNanos = Long.MAX_VALUE;
                 handle(node, new Input.Tick<>());
             }
             case Action.Probe() -> {
-                if (!sameGeneration || probeNanos == 0) return;
-                schedule(nowNanos + probeNanos, node, new Action.Probe());
+                if (!sameGeneration || probeIntervalNanos == 0) return;
+                schedule(nowNanos + probeIntervalNanos, node, new Action.Probe());
                 probe(node);
             }
             case Action.MembershipUpdate() -> updateMembership(node);
@@ -537,8 +545,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         long deadline = node.machine.nextDeadlineNanos();
         if (deadline == Long.MAX_VALUE) return;
         long next = Math.max(nowNanos, deadline + node.suspendedNanos);
-        if (next >= node.tickNanos) return;
-        node.tickNanos = next;
+        if (next >= node.nextTickNanos) return;
+        node.nextTickNanos = next;
         schedule(next, node, new Action.Tick());
     }
 
@@ -582,14 +590,14 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
                 return;
             }
             long pair = pair(from.index, to);
-            at = Math.max(at, streamFreeNanos.getOrDefault(pair, 0L) + 1);
-            streamFreeNanos.put(pair, at);
+            at = Math.max(at, lastStreamArrivalNanos.getOrDefault(pair, 0L) + 1);
+            lastStreamArrivalNanos.put(pair, at);
             schedule(at, peer, arrival);
             return;
         }
-        if (!packetFilter.test(from.index, to) || loss > 0 && random.nextDouble() < loss) return;
+        if (!packetFilter.test(from.index, to) || lossRate > 0 && random.nextDouble() < lossRate) return;
         schedule(at, peer, arrival);
-        if (duplicates > 0 && random.nextDouble() < duplicates) schedule(at + maxDelayNanos, peer, arrival);
+        if (duplicationRate > 0 && random.nextDouble() < duplicationRate) schedule(at + maxDelayNanos, peer, arrival);
     }
 
     private void schedule(long atNanos, Node node, Action action) {
@@ -602,7 +610,7 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     // ---- accessors
 
-    /** Returns the machine of a node. */
+    /** Returns the protocol instance of a node. */
     public P node(int node) {
         return nodes.get(node).machine;
     }
@@ -635,12 +643,12 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
         return nowNanos;
     }
 
-    /** Messages sent since the start, lost ones included. */
+    /** Returns the number of messages sent, including lost ones. */
     public long messages() {
         return messages;
     }
 
-    /** Returns the bytes of these messages. */
+    /** Returns the total size of the messages sent, including lost ones. */
     public long bytes() {
         return bytes;
     }

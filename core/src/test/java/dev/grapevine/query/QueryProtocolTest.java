@@ -48,7 +48,7 @@ class QueryProtocolTest {
                     if (responding) respond(node, query.id(), ("n" + node).getBytes(StandardCharsets.UTF_8));
                 }
             });
-            for (int i = 0; i < size; i++) net.tag(net.add(), Tags.of(Map.of("role", i % 2 == 0 ? "web" : "db")));
+            for (int i = 0; i < size; i++) net.setTags(net.add(), Tags.of(Map.of("role", i % 2 == 0 ? "web" : "db")));
             net.run(MS);
         }
 
@@ -84,7 +84,7 @@ class QueryProtocolTest {
                 .extracting(QueryProtocol.MemberResponse::member)
                 .containsExactlyInAnyOrder("n0", "n2", "n4", "n6", "n8");
         cluster.net.detectionDelay(60_000 * MS);
-        cluster.net.tag(2, Tags.of(Map.of("role", "db")));
+        cluster.net.setTags(2, Tags.of(Map.of("role", "db")));
         QueryProtocol.Result result = cluster.result(Map.of("role", "web"), 20_000 * MS);
         assertThat(result.recipients()).isEqualTo(5);
         assertThat(result.responses()).hasSize(4);
@@ -107,16 +107,16 @@ class QueryProtocolTest {
     }
 
     @Test
-    void aQueryNeverCostsMoreThanTheStatedFactor() {
+    void aQueryStaysWithinMaxMessagesPerMember() {
         Cluster cluster = new Cluster(30);
-        cluster.net.packetFilter((from, to) -> to != 0); // without any response, the sender uses all its rounds
-        assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // only its own
+        cluster.net.packetFilter((from, to) -> to != 0); // no response arrives, so the sender uses all its retries
+        assertThat(cluster.result(Map.of(), 60_000 * MS).responses()).hasSize(1); // the sender's own response
         assertThat(cluster.net.messages()).isLessThanOrEqualTo(30 * QueryProtocol.MAX_MESSAGES_PER_MEMBER);
     }
 
     @ParameterizedTest(name = "{0} members: {1} ms")
     @CsvSource({"1, 3200", "9, 3200", "10, 6400", "99, 6400", "100, 9600", "1000, 12800"})
-    void theDeadlineFollowsTheSizeOfTheCluster(int members, long millis) {
+    void theDefaultTimeoutGrowsWithTheClusterSize(int members, long millis) {
         assertThat(QueryProtocol.defaultTimeoutNanos(members, 200 * MS)).isEqualTo(millis * MS);
     }
 
@@ -157,8 +157,8 @@ class QueryProtocolTest {
                 bytes.put(random.nextInt(bytes.capacity()), (byte) random.nextInt());
             bytes.flip().limit(random.nextInt(8) == 0 ? random.nextInt(bytes.capacity()) : bytes.capacity());
             try {
-                QueryMessage read = QueryMessage.decode(bytes);
-                read.encode(ByteBuffer.allocate(read.sizeBytes()));
+                QueryMessage decoded = QueryMessage.decode(bytes);
+                decoded.encode(ByteBuffer.allocate(decoded.sizeBytes()));
                 valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();

@@ -44,15 +44,15 @@ class EntryCodecTest {
 
     record Part(long number, Color color) {}
 
-    record Everything(
+    record AllTypes(
             boolean flag,
-            int small,
+            int intValue,
             Integer boxed,
-            short shorter,
-            byte single,
-            char letter,
-            double half,
-            float quarter,
+            short shortValue,
+            byte byteValue,
+            char charValue,
+            double doubleValue,
+            float floatValue,
             String text,
             byte[] bytes,
             long[] numbers,
@@ -67,23 +67,23 @@ class EntryCodecTest {
             Part part,
             Command command)
             implements Command {
-        Everything with(byte[] bytes, long[] numbers) {
-            return new Everything(
-                    flag, small, boxed, shorter, single, letter, half, quarter, text, bytes, numbers, list, map, set,
+        AllTypes with(byte[] bytes, long[] numbers) {
+            return new AllTypes(
+                    flag, intValue, boxed, shortValue, byteValue, charValue, doubleValue, floatValue, text, bytes, numbers, list, map, set,
                     color, address, tags, duration, missing, part, command);
         }
     }
 
-    record Keyed(@Secret byte[] key) implements Command {}
+    record SecretCommand(@Secret byte[] key) implements Command {}
 
-    record Hidden(Object value) implements Command {}
+    record OpaqueCommand(Object value) implements Command {}
 
     private static final Address V4 = Address.loopback(7946);
     private static final Address V6 = Address.of(new byte[] {32, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}, 9);
     private static final Effects NO_EFFECTS = new Effects();
 
-    private static Everything everything() {
-        return new Everything(
+    private static AllTypes allTypes() {
+        return new AllTypes(
                 true,
                 -5,
                 7,
@@ -204,12 +204,12 @@ class EntryCodecTest {
 
     @Test
     void aCommandOfPlainValuesCanBeRecorded() {
-        Everything original = everything();
-        Everything decoded = (Everything) roundTrip(original, KeyFinder.NONE);
+        AllTypes original = allTypes();
+        AllTypes decoded = (AllTypes) roundTrip(original, KeyFinder.NONE);
         assertThat(decoded.bytes()).isEqualTo(original.bytes());
         assertThat(decoded.numbers()).isEqualTo(original.numbers());
         assertThat(decoded.with(original.bytes(), original.numbers()))
-                .isEqualTo(original); // arrays only equal themselves
+                .isEqualTo(original); // arrays are compared by identity
     }
 
     @Test
@@ -228,14 +228,14 @@ class EntryCodecTest {
         byte[] key = new byte[32];
         new SplittableRandom(1).nextBytes(key);
         Fields sink = Fields.growingWriter();
-        new ValueWriter().write(new Keyed(key), sink);
+        new ValueWriter().write(new SecretCommand(key), sink);
         assertThat(sink.position()).isLessThan(100);
         KeyFinder keys = KeyFinder.among(List.of(new byte[32], key));
-        assertThat(((Keyed) roundTrip(new Keyed(key), keys)).key()).isEqualTo(key);
-        assertThatThrownBy(() -> roundTrip(new Keyed(key), KeyFinder.NONE))
+        assertThat(((SecretCommand) roundTrip(new SecretCommand(key), keys)).key()).isEqualTo(key);
+        assertThatThrownBy(() -> roundTrip(new SecretCommand(key), KeyFinder.NONE))
                 .isInstanceOf(MissingKeyException.class)
                 .hasMessageContaining(Long.toHexString(KeyRing.fingerprint(key)));
-        assertThat(((Keyed) roundTrip(new Keyed(new byte[3]), KeyFinder.NONE)).key())
+        assertThat(((SecretCommand) roundTrip(new SecretCommand(new byte[3]), KeyFinder.NONE)).key())
                 .hasSize(3);
     }
 
@@ -265,12 +265,12 @@ class EntryCodecTest {
     }
 
     @Test
-    void aValueThatCannotBeRecordedIsNamed() {
+    void anUnsupportedValueIsRecordedAsUnrecordable() {
         EntryEncoder encoder = new EntryEncoder();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(ByteBuffer.allocate(8).putLong(EntryEncoder.MAGIC).array());
         for (Object value : List.of(new StringBuilder(), "half a \uD83C", List.of(new int[][] {{1}}, new Thread()))) {
-            encoder.input(new Input.CommandReceived(1, new Hidden(value)), 5);
+            encoder.input(new Input.CommandReceived(1, new OpaqueCommand(value)), 5);
             write(encoder.result(NO_EFFECTS, 0, null), bytes);
         }
         assertThat(read(bytes.toByteArray()))
@@ -289,34 +289,34 @@ class EntryCodecTest {
     }
 
     @Test
-    void noClassIsLookedUpWhereNoOtherRecordFits() {
-        for (Class<?> wanted : List.of(InspectionReport.class, String.class, List.class, int.class)) {
+    void aClassNameIsNotLoadedIfTheExpectedTypeCannotMatch() {
+        for (Class<?> expectedType : List.of(InspectionReport.class, String.class, List.class, int.class)) {
             Fields sink = Fields.growingWriter();
             sink.u8(ValueWriter.NAMED_RECORD);
             sink.string("chosen.ByAnAttacker", 0, ValueWriter.MAX_NAME);
-            assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.asByteBuffer(), wanted))
-                    .hasMessage("chosen.ByAnAttacker is not a " + wanted.getSimpleName())
+            assertThatThrownBy(() -> new ValueReader(KeyFinder.NONE).read(sink.asByteBuffer(), expectedType))
+                    .hasMessage("chosen.ByAnAttacker is not a " + expectedType.getSimpleName())
                     .hasNoCause();
         }
     }
 
     @Test
-    void everyChangedByteIsFoundAndEveryTornTailIsCut() {
+    void everyBitFlipIsDetectedAndEveryTornTailIsIgnored() {
         List<Input> inputs = new ArrayList<>(inputs());
-        inputs.remove(4); // the large one
+        inputs.remove(4); // the 70,000-byte input
         byte[] segment = segment(inputs);
-        for (int at = 0; at < segment.length; at++) {
+        for (int offset = 0; offset < segment.length; offset++) {
             byte[] corrupt = segment.clone();
             for (int bit = 1; bit < 256; bit <<= 1) {
-                corrupt[at] = (byte) (segment[at] ^ bit);
+                corrupt[offset] = (byte) (segment[offset] ^ bit);
                 assertThatThrownBy(() -> read(corrupt)).isInstanceOf(RecordingException.class);
             }
             EntryDecoder torn =
-                    new EntryDecoder(ByteBuffer.wrap(java.util.Arrays.copyOf(segment, at)), "it", KeyFinder.NONE);
+                    new EntryDecoder(ByteBuffer.wrap(java.util.Arrays.copyOf(segment, offset)), "it", KeyFinder.NONE);
             int complete = 0;
             while (torn.next() != null) complete++;
             assertThat(complete).isLessThan(inputs.size() + 2);
-            assertThat(torn.offset() + torn.tornBytes()).isEqualTo(at);
+            assertThat(torn.offset() + torn.tornBytes()).isEqualTo(offset);
         }
     }
 
@@ -344,23 +344,23 @@ class EntryCodecTest {
     void anEffectsHashChangesWithEveryByteAndAddressInIt() {
         EffectHash hash = new EffectHash();
         byte[] bytes = new byte[37];
-        List<Long> seen = new ArrayList<>();
-        seen.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(bytes))));
+        List<Long> hashes = new ArrayList<>();
+        hashes.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(bytes))));
         for (int i = 0; i < bytes.length; i++) {
             byte[] other = bytes.clone();
             other[i] ^= 1;
-            seen.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(other))));
+            hashes.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(other))));
         }
-        seen.add(hash.of(new Effect.SendDatagram(V6, ByteBuffer.wrap(bytes))));
-        seen.add(hash.of(new Effect.SendDatagram(V4.withPort(1), ByteBuffer.wrap(bytes))));
-        seen.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(new byte[38]))));
-        seen.add(hash.of(new Effect.WriteStream(1, ByteBuffer.wrap(bytes))));
-        seen.add(hash.of(new Effect.WriteStream(2, ByteBuffer.wrap(bytes))));
-        seen.add(hash.of(new Effect.EndStream(1)));
-        seen.add(hash.of(new Effect.CloseStream(1)));
-        seen.add(hash.of(new Effect.Reject(1, "no")));
-        seen.add(hash.of(new Effect.Complete(1, "no")));
-        seen.add(hash.of(new Effect.Complete(1, List.of("no"))));
-        assertThat(seen).doesNotHaveDuplicates();
+        hashes.add(hash.of(new Effect.SendDatagram(V6, ByteBuffer.wrap(bytes))));
+        hashes.add(hash.of(new Effect.SendDatagram(V4.withPort(1), ByteBuffer.wrap(bytes))));
+        hashes.add(hash.of(new Effect.SendDatagram(V4, ByteBuffer.wrap(new byte[38]))));
+        hashes.add(hash.of(new Effect.WriteStream(1, ByteBuffer.wrap(bytes))));
+        hashes.add(hash.of(new Effect.WriteStream(2, ByteBuffer.wrap(bytes))));
+        hashes.add(hash.of(new Effect.EndStream(1)));
+        hashes.add(hash.of(new Effect.CloseStream(1)));
+        hashes.add(hash.of(new Effect.Reject(1, "no")));
+        hashes.add(hash.of(new Effect.Complete(1, "no")));
+        hashes.add(hash.of(new Effect.Complete(1, List.of("no"))));
+        assertThat(hashes).doesNotHaveDuplicates();
     }
 }

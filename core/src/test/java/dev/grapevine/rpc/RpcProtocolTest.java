@@ -25,7 +25,7 @@ class RpcProtocolTest {
     }
 
     /** Starts two nodes that echo each request's payload. */
-    private void echo() {
+    private void startEchoNodes() {
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void published(int node, Event event) {
@@ -33,11 +33,11 @@ class RpcProtocolTest {
                     net.submit(node, new RpcCommand.Respond(request, RpcStatus.OK, request.payload()));
             }
         });
-        add(net, 2);
+        addNodes(net, 2);
         net.run(SECOND);
     }
 
-    private static void add(ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net, int nodes) {
+    private static void addNodes(ProtocolNet<RpcMessage, RpcCommand, RpcProtocol> net, int nodes) {
         net.add(nodes);
         for (int i = 0; i < nodes; i++) net.submit(i, new RpcCommand.SetHandler("echo", true));
     }
@@ -53,7 +53,7 @@ class RpcProtocolTest {
 
     @Test
     void anRpcCostsARequestAResponseAndAnAck() {
-        echo();
+        startEchoNodes();
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND);
         assertThat(describe(reply)).isEqualTo("OK hello");
@@ -62,7 +62,7 @@ class RpcProtocolTest {
 
     @Test
     void framesLostOverUdpAreRetransmittedOverTcp() {
-        echo();
+        startEchoNodes();
         net.loss(1);
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND / 5);
@@ -73,14 +73,14 @@ class RpcProtocolTest {
 
     @Test
     void aNodeCallsItselfWithoutAMessage() {
-        echo();
+        startEchoNodes();
         assertThat(describe(net.submit(0, request(0, "me")))).isEqualTo("OK me");
         assertThat(net.messages()).isZero();
     }
 
     @Test
     void aRequestForAnUnknownHandlerFails() {
-        echo();
+        startEchoNodes();
         net.submit(1, new RpcCommand.SetHandler("echo", false));
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND);
@@ -89,7 +89,7 @@ class RpcProtocolTest {
 
     @Test
     void aRequestTimesOutAndItsLateResponseIsRejected() {
-        add(net, 2);
+        addNodes(net, 2);
         net.run(SECOND);
         var reply = net.submit(0, request(1, "hello"));
         net.run(6 * SECOND);
@@ -102,7 +102,7 @@ class RpcProtocolTest {
 
     @Test
     void aRestartFailsTheRequestsToTheOldProcess() {
-        add(net, 2);
+        addNodes(net, 2);
         net.run(SECOND);
         var reply = net.submit(0, request(1, "hello"));
         net.run(SECOND);
@@ -113,7 +113,7 @@ class RpcProtocolTest {
 
     @Test
     void anInvalidRequestIsRejectedWithTheReason() {
-        add(net, 2);
+        addNodes(net, 2);
         net.run(SECOND);
         assertThat(net.submit(0, request(7, "hello")).rejection()).isEqualTo("unknown member: n7");
         assertThat(net.submit(0, new RpcCommand.Request("n1", "", "", new byte[0], 1))
@@ -126,7 +126,7 @@ class RpcProtocolTest {
 
     @Test
     void largeRequestsWaitForTheSendWindow() {
-        echo();
+        startEchoNodes();
         List<ProtocolNet.Reply> replies = new ArrayList<>();
         for (int i = 0; i < 20; i++)
             replies.add(net.submit(0, new RpcCommand.Request("n1", "echo", "", new byte[3 << 20], 60 * SECOND)));
@@ -137,7 +137,7 @@ class RpcProtocolTest {
 
     @Test
     void aHungMemberBlocksOnlyTheRequestsToItself() {
-        echo();
+        startEchoNodes();
         net.add();
         net.run(SECOND);
         net.pause(2, 60 * SECOND);
@@ -154,7 +154,7 @@ class RpcProtocolTest {
 
     @Test
     void theResponseQueueOfAStalledCallerIsBounded() {
-        add(net, 2);
+        addNodes(net, 2);
         net.run(SECOND);
         List<ProtocolNet.Reply> replies = new ArrayList<>();
         for (int i = 0; i < 10; i++) replies.add(net.submit(0, request(1, "")));
@@ -185,12 +185,12 @@ class RpcProtocolTest {
         TestRuns.forEachSeed(50, 300, RpcProtocolTest::runWithFaults);
     }
 
-    private record Sent(int caller, long generation, ProtocolNet.Reply reply) {}
+    private record SentRequest(int caller, long generation, ProtocolNet.Reply reply) {}
 
     private static void runWithFaults(long seed) {
         var net = net(seed);
         RandomGenerator random = net.random();
-        Map<String, Long> last = new HashMap<>();
+        Map<String, Long> lastSequence = new HashMap<>();
         Set<Long> handled = new HashSet<>();
         List<String> violations = new ArrayList<>();
         net.observe(new ProtocolNet.Observer<>() {
@@ -198,9 +198,9 @@ class RpcProtocolTest {
             public void published(int node, Event event) {
                 RequestReceived request = (RequestReceived) event;
                 String[] words = new String(request.payload(), StandardCharsets.UTF_8).split(" ");
-                long number = Long.parseLong(words[0]);
-                if (!handled.add(number)) violations.add("handled twice: " + request);
-                if (last.merge(request.sender() + request.generation() + "-" + node, number, Math::max) != number)
+                long sequence = Long.parseLong(words[0]);
+                if (!handled.add(sequence)) violations.add("handled twice: " + request);
+                if (lastSequence.merge(request.sender() + request.generation() + "-" + node, sequence, Math::max) != sequence)
                     violations.add("out of order: " + request);
                 if (generationOf(net, node) > Long.parseLong(words[1]))
                     violations.add("reached a later generation: " + request);
@@ -209,12 +209,12 @@ class RpcProtocolTest {
             }
         });
         int nodes = 2 + random.nextInt(4);
-        add(net, nodes);
+        addNodes(net, nodes);
         net.detectionDelay(random.nextLong(2 * SECOND));
         net.loss(random.nextInt(3) * 0.1);
         net.duplicates(random.nextInt(2) * 0.1);
         net.run(3 * SECOND);
-        List<Sent> sent = new ArrayList<>();
+        List<SentRequest> sent = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             int from = random.nextInt(nodes);
             int to = random.nextInt(nodes);
@@ -230,7 +230,7 @@ class RpcProtocolTest {
                     // Large requests use TCP, interleaved with small ones over UDP.
                     String text =
                             i + " " + generationOf(net, to) + " " + "x".repeat(random.nextInt(8) == 0 ? 2_000 : 0);
-                    sent.add(new Sent(from, generationOf(net, from), net.submit(from, request(to, text))));
+                    sent.add(new SentRequest(from, generationOf(net, from), net.submit(from, request(to, text))));
                 }
             }
             net.run(random.nextLong(SECOND / 5));

@@ -8,14 +8,14 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/** Nodes that exchange rumors, and the rumors they received. */
+/** A simulated cluster that runs the rumor protocol and counts deliveries. */
 final class RumorNet {
     static final long INTERVAL = 200_000_000;
     static final long DAY = 86_400_000_000_000L;
 
     final ProtocolNet<RumorMessage, PublishRumor, RumorProtocol> net;
     final Set<String> receivedTwice = new HashSet<>();
-    long payloads;
+    long payloadsSent;
     long deliveries; // excluding those at the rumor's origin
     private final Set<String> received = new HashSet<>();
 
@@ -29,7 +29,7 @@ final class RumorNet {
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void sent(int from, int to, RumorMessage message, int sizeBytes) {
-                if (message instanceof RumorMessage.Payloads(var copies)) payloads += copies.size();
+                if (message instanceof RumorMessage.Payloads(var batch)) payloadsSent += batch.size();
             }
 
             @Override
@@ -49,12 +49,12 @@ final class RumorNet {
         return new RumorSettings(INTERVAL, fanout, mode, continuous);
     }
 
-    /** Settings with which an idle cluster sends no rumors. */
-    static RumorSettings quiet() {
+    /** Returns settings without continuous gossip: an idle cluster sends nothing. */
+    static RumorSettings quietWhenIdle() {
         return settings(GossipMode.PUSH_PULL, 1, false);
     }
 
-    void gossip(int node, int payloadBytes) {
+    void publish(int node, int payloadBytes) {
         net.submit(node, new PublishRumor(new byte[payloadBytes])).result();
     }
 

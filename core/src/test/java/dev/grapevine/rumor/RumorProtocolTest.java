@@ -31,11 +31,11 @@ class RumorProtocolTest {
         return TestRuns.seeds(10, 200);
     }
 
-    // ---- one node, one input, the exact effects
+    // ---- single node: the exact effects of one input
 
-    private final RumorNet threeNodes = new RumorNet(3, RumorNet.quiet(), 7);
-    private final Address b = threeNodes.net.address(1);
-    private final Address c = threeNodes.net.address(2);
+    private final RumorNet threeNodes = new RumorNet(3, RumorNet.quietWhenIdle(), 7);
+    private final Address peerB = threeNodes.net.address(1);
+    private final Address peerC = threeNodes.net.address(2);
 
     private List<Effect<RumorMessage>> handle(Input<RumorMessage, PublishRumor> input) {
         List<Effect<RumorMessage>> effects = new ArrayList<>();
@@ -67,36 +67,36 @@ class RumorProtocolTest {
     void aRumorIsPublishedOnceWithItsSenderItsHopsAndTheTime() {
         threeNodes.net.run(42);
         Payload payload = payload(1, 0, 3);
-        assertThat(receive(b, new Payloads(List.of(payload))))
-                .containsExactly(new Effect.Publish<>(new Rumor("25#1", payload.payload(), "x", b, 6, 42)));
-        assertThat(receive(c, new Payloads(List.of(payload)))).isEmpty();
+        assertThat(receive(peerB, new Payloads(List.of(payload))))
+                .containsExactly(new Effect.Publish<>(new Rumor("25#1", payload.payload(), "x", peerB, 6, 42)));
+        assertThat(receive(peerC, new Payloads(List.of(payload)))).isEmpty();
         assertThat(threeNodes.net.node(0).metrics()).isEqualTo(new RumorProtocol.Metrics(2, 1));
     }
 
     @Test
     void anOfferedRumorIsRequestedOnceAndAgainIfItDoesNotArrive() {
-        receive(b, new Payloads(List.of(payload(3, 0, 3))));
+        receive(peerB, new Payloads(List.of(payload(3, 0, 3))));
         RumorMessage request =
                 new Request(List.of(new SourceRanges(SOURCE, List.of(new Range(1, 2), new Range(4, 5)))));
-        assertThat(receive(b, digest(false, true, false, ranges(1, 5)))).containsExactly(send(b, request));
-        assertThat(receive(c, digest(false, true, false, ranges(1, 5)))).isEmpty();
-        assertThat(receive(c, digest(false, true, false, ranges(3, 3)))).isEmpty();
+        assertThat(receive(peerB, digest(false, true, false, ranges(1, 5)))).containsExactly(send(peerB, request));
+        assertThat(receive(peerC, digest(false, true, false, ranges(1, 5)))).isEmpty();
+        assertThat(receive(peerC, digest(false, true, false, ranges(3, 3)))).isEmpty();
         threeNodes.runRounds(2);
-        assertThat(receive(c, digest(false, true, false, ranges(1, 5)))).containsExactly(send(c, request));
+        assertThat(receive(peerC, digest(false, true, false, ranges(1, 5)))).containsExactly(send(peerC, request));
     }
 
     @Test
     void aRequestReturnsTheStoredRumorsWithTheirAge() {
-        receive(b, new Payloads(List.of(payload(1, 1_000, 3), payload(2, 1_000, 3))));
+        receive(peerB, new Payloads(List.of(payload(1, 1_000, 3), payload(2, 1_000, 3))));
         threeNodes.net.run(5_000_000_000L);
-        Effect<RumorMessage> response = receive(c, new Request(ranges(2, 900))).getFirst();
+        Effect<RumorMessage> response = receive(peerC, new Request(ranges(2, 900))).getFirst();
         assertThat(response)
                 .isInstanceOfSatisfying(
                         Effect.Send.class,
                         send -> assertThat(send.message())
                                 .isInstanceOfSatisfying(
                                         Payloads.class,
-                                        copies -> assertThat(copies.payloads())
+                                        batch -> assertThat(batch.payloads())
                                                 .singleElement()
                                                 .satisfies(payload -> {
                                                     assertThat(payload.sequence())
@@ -105,29 +105,29 @@ class RumorProtocolTest {
                                                             .isEqualTo(6_000);
                                                     assertThat(payload.hops()).isEqualTo(6);
                                                 })));
-        assertThat(receive(c, new Request(ranges(3, 900)))).isEmpty();
+        assertThat(receive(peerC, new Request(ranges(3, 900)))).isEmpty();
     }
 
     @Test
-    void aRequesterIsOfferedFreshRumorsOrAllThatItRequests() {
-        receive(b, new Payloads(List.of(payload(1, 0, 3), payload(2, 0, 3))));
-        assertThat(receive(c, digest(true, false, false, List.of())))
-                .containsExactly(send(c, digest(false, true, false, ranges(1, 2))));
-        assertThat(receive(c, digest(true, false, false, ranges(1, 1))))
-                .containsExactly(send(c, digest(false, true, false, ranges(2, 2))));
-        assertThat(receive(c, digest(true, false, false, ranges(1, 2)))).isEmpty();
-        assertThat(receive(c, new Digest(true, false, true, SOURCE + 1, Long.MAX_VALUE, List.of())))
+    void aPullIsOfferedRecentRumorsAndACompleteDigestAllRumors() {
+        receive(peerB, new Payloads(List.of(payload(1, 0, 3), payload(2, 0, 3))));
+        assertThat(receive(peerC, digest(true, false, false, List.of())))
+                .containsExactly(send(peerC, digest(false, true, false, ranges(1, 2))));
+        assertThat(receive(peerC, digest(true, false, false, ranges(1, 1))))
+                .containsExactly(send(peerC, digest(false, true, false, ranges(2, 2))));
+        assertThat(receive(peerC, digest(true, false, false, ranges(1, 2)))).isEmpty();
+        assertThat(receive(peerC, new Digest(true, false, true, SOURCE + 1, Long.MAX_VALUE, List.of())))
                 .isEmpty();
         threeNodes.runRounds(100);
-        assertThat(receive(c, digest(true, false, false, List.of()))).isEmpty();
-        assertThat(receive(c, digest(true, false, true, List.of())))
-                .containsExactly(send(c, digest(false, true, false, ranges(1, 2))));
+        assertThat(receive(peerC, digest(true, false, false, List.of()))).isEmpty();
+        assertThat(receive(peerC, digest(true, false, true, List.of())))
+                .containsExactly(send(peerC, digest(false, true, false, ranges(1, 2))));
     }
 
     @Test
     void aLargeRumorGoesByStreamAndATooLargeOneIsRejectedWithTheLimit() {
-        receive(b, new Payloads(List.of(payload(1, 0, 5_000))));
-        assertThat(receive(c, new Request(ranges(1, 1))))
+        receive(peerB, new Payloads(List.of(payload(1, 0, 5_000))));
+        assertThat(receive(peerC, new Request(ranges(1, 1))))
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Effect.Send.class, send -> assertThat(send.byStream()).isTrue());
@@ -161,26 +161,26 @@ class RumorProtocolTest {
 
     @Test
     void aDigestMismatchTriggersFullComparisonsWithBackoff() {
-        receive(b, new Payloads(List.of(payload(1, 0, 3))));
-        int compared = 0;
+        receive(peerB, new Payloads(List.of(payload(1, 0, 3))));
+        int comparisons = 0;
         for (int period = 0; period < 1024; period++) {
             threeNodes.runRounds(1);
-            List<Effect<RumorMessage>> effects = handle(new Input.DigestMismatch<>(c));
+            List<Effect<RumorMessage>> effects = handle(new Input.DigestMismatch<>(peerC));
             if (!effects.isEmpty())
-                assertThat(effects).containsExactly(send(c, digest(true, true, true, ranges(1, 1))));
-            compared += effects.size();
+                assertThat(effects).containsExactly(send(peerC, digest(true, true, true, ranges(1, 1))));
+            comparisons += effects.size();
         }
-        assertThat(compared).isBetween(16, 24);
+        assertThat(comparisons).isBetween(16, 24);
     }
 
     @Test
-    void manySourcesAreComparedInDatagramsThatCoverThemAll() {
+    void aLargeDigestIsSplitIntoDatagramsThatCoverAllSources() {
         for (int source = 1; source <= 500; source++)
-            receive(b, new Payloads(List.of(new Payload(source * 1_000_003L, 1, 0, 0, "x", new byte[1]))));
+            receive(peerB, new Payloads(List.of(new Payload(source * 1_000_003L, 1, 0, 0, "x", new byte[1]))));
         threeNodes.runRounds(100);
         long low = Long.MIN_VALUE;
         int sources = 0;
-        for (Effect<RumorMessage> effect : handle(new Input.DigestMismatch<>(b))) {
+        for (Effect<RumorMessage> effect : handle(new Input.DigestMismatch<>(peerB))) {
             Digest digest = (Digest) ((Effect.Send<RumorMessage>) effect).message();
             assertThat(digest.sizeBytes())
                     .isLessThanOrEqualTo(threeNodes.net.context(0).maxDatagramBytes());
@@ -188,7 +188,7 @@ class RumorProtocolTest {
             low = digest.high() + 1;
             sources += digest.sources().size();
         }
-        assertThat(low).isEqualTo(Long.MIN_VALUE); // one more than the largest
+        assertThat(low).isEqualTo(Long.MIN_VALUE); // Long.MAX_VALUE + 1, so the whole id space is covered
         assertThat(sources).isEqualTo(500);
     }
 
@@ -196,10 +196,10 @@ class RumorProtocolTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @MethodSource("seeds")
-    void aQuietClusterReceivesEveryRumorOnceAndFallsSilent(long seed) {
-        RumorNet cluster = new RumorNet(100, RumorNet.quiet(), seed);
+    void everyRumorIsDeliveredOnceAndThenTrafficStops(long seed) {
+        RumorNet cluster = new RumorNet(100, RumorNet.quietWhenIdle(), seed);
         cluster.net.loss(0.1);
-        for (int i = 0; i < 5; i++) cluster.gossip(i * 7, 200);
+        for (int i = 0; i < 5; i++) cluster.publish(i * 7, 200);
         cluster.runRounds(200);
         long messages = cluster.net.messages();
         cluster.runRounds(200);
@@ -207,28 +207,28 @@ class RumorProtocolTest {
         assertThat(cluster.receivedTwice).isEmpty();
         assertThat(cluster.deliveries).isEqualTo(5 * 99);
         // Each payload was requested once, except after a lost request or response.
-        assertThat(cluster.payloads / (5.0 * 99)).isBetween(1.0, 1.25);
+        assertThat(cluster.payloadsSent / (5.0 * 99)).isBetween(1.0, 1.25);
     }
 
     @ParameterizedTest
     @EnumSource
-    void aPayloadMovesOncePerDeliveryWithoutLoss(GossipMode mode) {
+    void aPayloadIsSentOncePerDeliveryWithoutLoss(GossipMode mode) {
         RumorNet cluster = new RumorNet(200, RumorNet.settings(mode, 3, true), 5);
         for (int i = 0; i < 10; i++) {
-            cluster.gossip(i, 1000);
+            cluster.publish(i, 1000);
             cluster.runRounds(3);
         }
         cluster.runRounds(100);
         assertThat(cluster.deliveries).isEqualTo(10 * 199);
-        assertThat(cluster.payloads).isEqualTo(10 * 199);
+        assertThat(cluster.payloadsSent).isEqualTo(10 * 199);
     }
 
     @Test
     void missedRumorsArriveAfterAPartitionHeals() {
-        RumorNet cluster = new RumorNet(30, RumorNet.quiet(), 3);
+        RumorNet cluster = new RumorNet(30, RumorNet.quietWhenIdle(), 3);
         cluster.net.partition(0, 0, 1);
         for (int i = 0; i < 300; i++) {
-            cluster.gossip(i % 30, 100);
+            cluster.publish(i % 30, 100);
             if (i % 10 == 0) cluster.runRounds(1);
         }
         cluster.net.run(10 * HOUR);
@@ -244,15 +244,15 @@ class RumorProtocolTest {
      */
     @Test
     void noRumorIsDeliveredTwice() {
-        RumorNet cluster = new RumorNet(5, RumorNet.quiet(), 11);
+        RumorNet cluster = new RumorNet(5, RumorNet.quietWhenIdle(), 11);
         int rumors = TestRuns.size(6_000, 30_000);
         for (int i = 0; i < rumors; i++) {
-            cluster.gossip(i % 2, 20);
+            cluster.publish(i % 2, 20);
             if (i % 25 == 0) cluster.runRounds(1);
             if (i == rumors / 2) cluster.net.add();
         }
         cluster.runRounds(300);
-        assertThat(cluster.deliveries).isEqualTo(rumors * 5L); // the new node receives all rumors of the day too
+        assertThat(cluster.deliveries).isEqualTo(rumors * 5L); // the new node also receives the earlier rumors, which are retained for a day
         long before = cluster.deliveries;
         cluster.net.suspend(4, 72 * HOUR);
         for (int hour = 0; hour < 100; hour++) {
@@ -260,7 +260,7 @@ class RumorProtocolTest {
             if (hour == 30) cluster.net.restart(3); // the rumors have expired meanwhile: it receives none
         }
         assertThat(cluster.deliveries).isEqualTo(before);
-        for (int node = 0; node < 6; node++) cluster.gossip(node, 20);
+        for (int node = 0; node < 6; node++) cluster.publish(node, 20);
         cluster.runRounds(300);
         assertThat(cluster.deliveries).isEqualTo(before + 6 * 5);
         assertThat(cluster.receivedTwice).isEmpty();
@@ -270,10 +270,10 @@ class RumorProtocolTest {
     }
 
     @Test
-    void nodesAgreeWhichRumorsAreAliveThoughWallClocksJump() {
-        RumorNet cluster = new RumorNet(5, RumorNet.quiet(), 3);
+    void nodesAgreeOnRumorExpiryDespiteWallClockJumps() {
+        RumorNet cluster = new RumorNet(5, RumorNet.quietWhenIdle(), 3);
         for (int i = 0; i < 60; i++) {
-            cluster.gossip(i % 5, 30);
+            cluster.publish(i % 5, 30);
             cluster.runRounds(50);
         }
         cluster.net.skewClock(0, 100_000_000); // more than a day

@@ -13,10 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Compares rounds and payloads with theory. A mean of R runs must lie within four standard errors, 4 sd/√R. For
- * synchronous rounds, the expected values come from an exact dynamic programme over the number of informed nodes. For
- * periodic clocks with a random phase, they come from a Monte Carlo run of an independent program, so the bound is
- * wider by 0.02.
+ * Compares the number of gossip rounds and payloads with epidemic theory. The mean of R runs must lie within four
+ * standard errors, 4 sd/√R. For synchronous rounds, the expected values come from exact dynamic programming over the
+ * number of informed nodes. For periodic clocks with a random phase, they come from an independent Monte Carlo
+ * simulation, so the bound is wider by 0.02. K is the fanout.
  */
 class RumorTheoryTest {
     private static final long PERIOD = RumorNet.INTERVAL;
@@ -40,9 +40,9 @@ class RumorTheoryTest {
     }
 
     /** Returns the number of periods until all nodes know a rumor. */
-    private static double periods(RumorNet net, int n) {
+    private static double periodsUntilAllInformed(RumorNet net, int n) {
         long start = net.net.nowNanos();
-        net.gossip(0, 20);
+        net.publish(0, 20);
         assertThat(net.net.runUntil(() -> net.deliveries == n - 1, 1000 * PERIOD))
                 .isTrue();
         return (net.net.nowNanos() - start) / (double) PERIOD;
@@ -69,10 +69,10 @@ class RumorTheoryTest {
         "1000, PUSH_PULL, 1, 9.1511, 0.5012, 8",
         "1000, PUSH_PULL, 3, 5.0615, 0.2402, 8",
     })
-    void synchronousRounds(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
+    void synchronousRoundsMatchTheory(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
-                .mapToDouble(run -> periods(net(n, mode, fanout, true, SEED + 7919L * run), n))
+                .mapToDouble(run -> periodsUntilAllInformed(net(n, mode, fanout, true, SEED + 7919L * run), n))
                 .average()
                 .orElseThrow();
         assertThat(measured).isCloseTo(mean, within(4 * sd / Math.sqrt(runs)));
@@ -89,10 +89,10 @@ class RumorTheoryTest {
         "1000, PULL, 1, 9.91, 1.28, 10",
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
-    void periodsWithRandomPhase(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
+    void periodsWithRandomPhaseMatchSimulation(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
-                .mapToDouble(run -> periods(net(n, mode, fanout, false, SEED + 7919L * run), n))
+                .mapToDouble(run -> periodsUntilAllInformed(net(n, mode, fanout, false, SEED + 7919L * run), n))
                 .average()
                 .orElseThrow();
         assertThat(measured).isCloseTo(mean, within(4 * sd / Math.sqrt(runs) + 0.02));
@@ -105,13 +105,13 @@ class RumorTheoryTest {
      */
     @ParameterizedTest(name = "periodic clocks, {1} contacts at once: n={0}")
     @CsvSource({"100, 3, 100", "1000, 3, 10"})
-    void pushPullWithSeveralContactsAtOnce(int n, int fanout, int nightlyRuns) {
+    void pushPullWithConcurrentContactsMatchesTheModel(int n, int fanout, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double sum = 0;
         double squares = 0;
         double measured = 0;
         for (int run = 0; run < 400; run++) {
-            double periods = countedPeriods(
+            double periods = modelPeriods(
                     n, fanout, RandomGeneratorFactory.of("Xoshiro256PlusPlus").create(SEED + 7919L * run));
             sum += periods;
             squares += periods * periods;
@@ -119,11 +119,11 @@ class RumorTheoryTest {
         double mean = sum / 400;
         double variance = squares / 400 - mean * mean;
         for (int run = 0; run < runs; run++)
-            measured += periods(net(n, GossipMode.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
+            measured += periodsUntilAllInformed(net(n, GossipMode.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
         assertThat(measured).isCloseTo(mean, within(4 * Math.sqrt(variance * (1.0 / runs + 1.0 / 400))));
     }
 
-    private static double countedPeriods(int n, int fanout, RandomGenerator random) {
+    private static double modelPeriods(int n, int fanout, RandomGenerator random) {
         double[] phase = random.doubles(n).sorted().toArray();
         int[] nodes = IntStream.range(0, n).toArray();
         boolean[] informed = new boolean[n];
@@ -138,7 +138,7 @@ class RumorTheoryTest {
                     int peer = nodes[other];
                     nodes[other] = nodes[k];
                     nodes[k] = peer;
-                    if (peer == node) continue; // drawn again; the order of the rest does not matter
+                    if (peer == node) continue; // skip self and draw again
                     k++;
                     receives |= informed[peer];
                     if (!sends || informed[peer]) continue;
@@ -155,9 +155,9 @@ class RumorTheoryTest {
 
     @ParameterizedTest(name = "{0}, K={1}: one payload per delivery")
     @CsvSource({"PUSH, 1", "PUSH, 3", "PULL, 1", "PULL, 3", "PUSH_PULL, 1", "PUSH_PULL, 3"})
-    void aPayloadMovesOncePerDeliveryInSynchronousRounds(GossipMode mode, int fanout) {
+    void aPayloadIsSentOncePerDeliveryInSynchronousRounds(GossipMode mode, int fanout) {
         RumorNet net = net(1000, mode, fanout, true, SEED);
-        periods(net, 1000);
-        assertThat(net.payloads).isEqualTo(999);
+        periodsUntilAllInformed(net, 1000);
+        assertThat(net.payloadsSent).isEqualTo(999);
     }
 }

@@ -60,15 +60,18 @@ import org.junit.jupiter.api.Timeout;
  * hang, lose node state or members, or reject later messages.
  */
 class ExtremeValuesTest {
-    /** The limits of all codecs, largest first, so that no value makes the next one plausible. */
-    private static final long[] LONGS = LongStream.concat(
+    /**
+     * Values at the limits of all codecs. They are in descending order, so that accepting one value never makes the
+     * next one look like a small increment.
+     */
+    private static final long[] EXTREME_LONGS = LongStream.concat(
                     IntStream.rangeClosed(0, 51).mapToLong(bits -> Long.MAX_VALUE >> bits),
                     LongStream.of(0, -1, Long.MIN_VALUE))
             .toArray();
 
     private static final int NODES = 4;
-    private static final int VOTES = 12; // bytes in a comparison of sets
-    private static final int MAX_DATAGRAM_BYTES = 65_507; // in a datagram
+    private static final int VOTES = 12; // size of the set reconciliation sketch
+    private static final int MAX_DATAGRAM_BYTES = 65_507; // largest UDP payload
     private static final byte[] EMPTY_PACKET = packet(0, null); // opens a stream
 
     /** A captured message. */
@@ -124,7 +127,7 @@ class ExtremeValuesTest {
             }
         }
 
-        /** Makes every node publish something new, and returns what did not arrive; empty if everything works. */
+        /** Makes every node use every protocol. Returns a description of what was not delivered; empty if all was. */
         String checkAllProtocols() {
             round++;
             for (int i = 0; i < NODES; i++) useAllProtocols(i);
@@ -156,7 +159,7 @@ class ExtremeValuesTest {
             switch (event) {
                 case Rumor rumor -> received(node, "rumor", rumor.payload());
                 case TopicEvent.Delivered message -> received(node, "topic", message.bytes());
-                case QueryReceived question -> received(node, "query", question.payload());
+                case QueryReceived query -> received(node, "query", query.payload());
                 default -> {}
             }
         }
@@ -167,7 +170,7 @@ class ExtremeValuesTest {
 
         @Override
         void sent(int from, int to, byte[] packet) {
-            if (protocols == null || (packet[0] & 4) != 0) return; // it starts with a handshake
+            if (protocols == null || (packet[0] & 4) != 0) return; // skip packets with the handshake flag
             ByteBuffer body = ByteBuffer.wrap(
                     packet, Envelope.PLAINTEXT_OVERHEAD_BYTES, packet.length - Envelope.PLAINTEXT_OVERHEAD_BYTES);
             while (body.hasRemaining()) {
@@ -198,7 +201,7 @@ class ExtremeValuesTest {
     }
 
     /** Returns the captured messages, plus one of each type that the nodes never sent, built from their parts. */
-    private static Map<String, Sample> everyKind(Map<String, Sample> sent) {
+    private static Map<String, Sample> withUnsentTypes(Map<String, Sample> sent) {
         Map<String, Sample> all = new LinkedHashMap<>(sent);
         Map<String, Object> parts = new HashMap<>();
         for (Sample sample : sent.values()) collect(sample.message(), parts);
@@ -214,9 +217,9 @@ class ExtremeValuesTest {
                 42,
                 QueryMessage.class);
         protocols.forEach((type, messages) -> {
-            for (Object message : kinds(messages, "", parts))
+            for (Object message : sampleValues(messages, "", parts))
                 if (sent.values().stream()
-                        .noneMatch(known -> shape(known.message()).equals(shape(message))))
+                        .noneMatch(sample -> shape(sample.message()).equals(shape(message))))
                     all.put("unsent " + shape(message), new Sample(2, 1, type, message));
         });
         return all;
@@ -234,25 +237,25 @@ class ExtremeValuesTest {
         }
     }
 
-    /** Returns a value of each kind that a component can have. */
-    private static List<Object> kinds(Type type, String name, Map<String, Object> parts) {
+    /** Returns one sample value for each concrete subtype of {@code type}, reusing captured {@code parts}. */
+    private static List<Object> sampleValues(Type type, String name, Map<String, Object> parts) {
         if (type instanceof ParameterizedType list)
             return List.of(
-                    List.of(kinds(list.getActualTypeArguments()[0], name, parts).getFirst()));
+                    List.of(sampleValues(list.getActualTypeArguments()[0], name, parts).getFirst()));
         Class<?> rawType = (Class<?>) type;
         if (rawType.isSealed()) {
             List<Object> all = new ArrayList<>();
             for (Class<?> subtype : rawType.getPermittedSubclasses())
-                if (subtype != StateMessage.Encoded.class) all.addAll(kinds(subtype, name, parts));
+                if (subtype != StateMessage.Encoded.class) all.addAll(sampleValues(subtype, name, parts));
             return all;
         }
-        Object known = parts.getOrDefault(type + " " + name, parts.get(rawType.getName()));
+        Object captured = parts.getOrDefault(type + " " + name, parts.get(rawType.getName()));
         if (rawType.isRecord()
                 && Arrays.stream(rawType.getRecordComponents())
-                        .anyMatch(component -> component.getType().isSealed())) known = null;
-        if (known != null) return List.of(known);
+                        .anyMatch(component -> component.getType().isSealed())) captured = null;
+        if (captured != null) return List.of(captured);
         if (rawType.isEnum()) return List.of(rawType.getEnumConstants()[0]);
-        if (rawType.isRecord()) return records(rawType, parts);
+        if (rawType.isRecord()) return sampleRecords(rawType, parts);
         return List.of(
                 switch (rawType.getSimpleName()) {
                     case "int" -> 1;
@@ -263,36 +266,36 @@ class ExtremeValuesTest {
                     case "long[]" -> new long[] {1};
                     case "byte[]" -> new byte[name.equals("votes") ? VOTES : 1];
                     case "VersionVector" -> VersionVector.of((Origin) parts.get(Origin.class.getName()), 1);
-                    case "CodedSymbols" -> create(rawType, new Class<?>[] {int.class, int.class}, 0, 1);
+                    case "CodedSymbols" -> newInstance(rawType, new Class<?>[] {int.class, int.class}, 0, 1);
                     default -> throw new AssertionError("no value for " + type + " " + name);
                 });
     }
 
-    private static List<Object> records(Class<?> rawType, Map<String, Object> known) {
-        // Partial views know members by their addresses.
-        boolean views = rawType.getEnclosingClass() == HyParView.Message.class;
-        Map<String, Object> parts = views ? Map.of(String.class.getName(), "10.0.0.1:7946") : known;
+    private static List<Object> sampleRecords(Class<?> rawType, Map<String, Object> capturedParts) {
+        // HyParView identifies members by address.
+        boolean isHyParView = rawType.getEnclosingClass() == HyParView.Message.class;
+        Map<String, Object> parts = isHyParView ? Map.of(String.class.getName(), "10.0.0.1:7946") : capturedParts;
         RecordComponent[] components = rawType.getRecordComponents();
         List<Object[]> all = new ArrayList<>();
         all.add(new Object[components.length]);
         for (int i = 0; i < components.length; i++) {
-            List<Object[]> more = new ArrayList<>();
-            for (Object value : kinds(components[i].getGenericType(), components[i].getName(), parts))
+            List<Object[]> extended = new ArrayList<>();
+            for (Object value : sampleValues(components[i].getGenericType(), components[i].getName(), parts))
                 for (Object[] before : all) {
                     Object[] copy = before.clone();
                     copy[i] = value;
-                    more.add(copy);
+                    extended.add(copy);
                 }
-            all = more;
+            all = extended;
         }
         List<Object> instances = new ArrayList<>();
-        for (Object[] values : all) instances.add(make(rawType, components, values));
+        for (Object[] values : all) instances.add(newRecord(rawType, components, values));
         return instances;
     }
 
     private static byte[] packet(int type, @Nullable Object message) {
         Envelope envelope = new Envelope("c", null, 7);
-        ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable some ? some.sizeBytes() : 0));
+        ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable encodable ? encodable.sizeBytes() : 0));
         envelope.beginPacket(packet);
         if (message != null)
             new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty
@@ -300,54 +303,54 @@ class ExtremeValuesTest {
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
-    /** Passes {@code varied} every copy of a value in which one number is extreme. */
-    private static void vary(String path, Object value, BiConsumer<String, Object> varied) {
+    /** Passes to {@code consumer} every copy of {@code value} in which one number is replaced by an extreme one. */
+    private static void forEachMutation(String path, Object value, BiConsumer<String, Object> consumer) {
         switch (value) {
             case Address address -> {} // not a number
             case Integer number -> {
-                for (long extreme : LONGS) if (extreme == (int) extreme) varied.accept(path, (int) extreme);
-                varied.accept(path, Integer.MIN_VALUE);
+                for (long extreme : EXTREME_LONGS) if (extreme == (int) extreme) consumer.accept(path, (int) extreme);
+                consumer.accept(path, Integer.MIN_VALUE);
             }
             case Long number -> {
-                for (long extreme : LONGS) varied.accept(path, extreme);
+                for (long extreme : EXTREME_LONGS) consumer.accept(path, extreme);
             }
             case Double number -> {
                 for (double extreme : new double[] {0, -1, Double.MAX_VALUE, -Double.MAX_VALUE, Double.MIN_VALUE})
-                    varied.accept(path, extreme);
+                    consumer.accept(path, extreme);
             }
             case int[] numbers
             when numbers.length > 0 ->
-                vary(path + "[0]", numbers[0], (where, other) -> {
+                forEachMutation(path + "[0]", numbers[0], (fieldPath, mutated) -> {
                     int[] copy = numbers.clone();
-                    copy[0] = (int) other;
-                    varied.accept(where, copy);
+                    copy[0] = (int) mutated;
+                    consumer.accept(fieldPath, copy);
                 });
             case long[] numbers
             when numbers.length > 0 ->
-                vary(path + "[0]", numbers[0], (where, other) -> {
+                forEachMutation(path + "[0]", numbers[0], (fieldPath, mutated) -> {
                     long[] copy = numbers.clone();
-                    copy[0] = (long) other;
-                    varied.accept(where, copy);
+                    copy[0] = (long) mutated;
+                    consumer.accept(fieldPath, copy);
                 });
             case List<?> list
             when !list.isEmpty() ->
-                vary(path + "[0]", list.getFirst(), (where, other) -> {
+                forEachMutation(path + "[0]", list.getFirst(), (fieldPath, mutated) -> {
                     List<Object> copy = new ArrayList<>(list);
-                    copy.set(0, other);
-                    varied.accept(where, copy);
+                    copy.set(0, mutated);
+                    consumer.accept(fieldPath, copy);
                 });
             case Record message -> {
                 RecordComponent[] components = message.getClass().getRecordComponents();
                 Object[] values = new Object[components.length];
                 for (int i = 0; i < values.length; i++) values[i] = read(components[i], message);
                 for (int i = 0; i < values.length; i++) {
-                    int at = i;
+                    int index = i;
                     if (values[i] == null) continue;
-                    vary(path + "." + components[i].getName(), values[i], (where, other) -> {
+                    forEachMutation(path + "." + components[i].getName(), values[i], (fieldPath, mutated) -> {
                         Object[] copy = values.clone();
-                        copy[at] = other;
-                        Object instances = make(message.getClass(), components, copy);
-                        if (instances != null) varied.accept(where, instances);
+                        copy[index] = mutated;
+                        Object mutatedRecord = newRecord(message.getClass(), components, copy);
+                        if (mutatedRecord != null) consumer.accept(fieldPath, mutatedRecord);
                     });
                 }
             }
@@ -365,12 +368,12 @@ class ExtremeValuesTest {
     }
 
     /** Constructs a record; null if the constructor rejects the values. */
-    private static Object make(Class<?> type, RecordComponent[] components, Object[] values) {
-        return create(
+    private static Object newRecord(Class<?> type, RecordComponent[] components, Object[] values) {
+        return newInstance(
                 type, Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new), values);
     }
 
-    private static Object create(Class<?> type, Class<?>[] parameters, Object... values) {
+    private static Object newInstance(Class<?> type, Class<?>[] parameters, Object... values) {
         try {
             Constructor<?> constructor = type.getDeclaredConstructor(parameters);
             constructor.setAccessible(true);
@@ -387,11 +390,11 @@ class ExtremeValuesTest {
         Net net = new Net();
         StateReplica owner = net.nodes.get(1).state();
         long maxVersion = (1L << 60) - 1;
-        List<Segment> claims = List.of(
+        List<Segment> forgedSegments = List.of(
                 new Segment(owner.nodeStateOrigin(), 0, maxVersion, 0, 0, List.of()),
                 new Segment(owner.sharedOrigin(), 0, maxVersion, 0, 0, List.of()));
-        StateMessage claim = new StateMessage.Delta(claims, false);
-        for (int to : new int[] {0, 3}) net.send(2, to, packet(33, claim));
+        StateMessage forged = new StateMessage.Delta(forgedSegments, false);
+        for (int to : new int[] {0, 3}) net.send(2, to, packet(33, forged));
         assertThat(net.checkAllProtocols()).isEmpty();
     }
 
@@ -403,14 +406,14 @@ class ExtremeValuesTest {
         Map<String, List<byte[]>> packets = new LinkedHashMap<>();
         Map<String, Sample> samples = new LinkedHashMap<>();
         first.generateTraffic();
-        everyKind(first.samples)
-                .forEach((name, sample) -> vary(name, sample.message(), (path, message) -> {
+        withUnsentTypes(first.samples)
+                .forEach((name, sample) -> forEachMutation(name, sample.message(), (path, message) -> {
                     try {
                         packets.computeIfAbsent(path, key -> new ArrayList<>()).add(packet(sample.type(), message));
                         samples.put(path, sample);
                     } catch (IllegalArgumentException
                             | BufferOverflowException
-                            | MalformedPacketException cannotBeWritten) {
+                            | MalformedPacketException notEncodable) {
                         // No node can send it.
                     }
                 }));

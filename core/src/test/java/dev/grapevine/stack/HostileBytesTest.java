@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hostile bytes never make a node throw. It counts bad packets by reason and does not change. */
+/** Checks that malformed input never makes a node throw or change its state, and is counted by reason. */
 class HostileBytesTest {
     private static final byte[] KEY = new byte[KeyRing.KEY_BYTES];
 
@@ -101,11 +101,11 @@ class HostileBytesTest {
                 return noise;
             }
             default -> {
-                byte[] other = packet.clone();
+                byte[] mutated = packet.clone();
                 int changes = 1 + random.nextInt(4);
                 for (int i = 0; i < changes; i++)
-                    other[random.nextInt(other.length)] ^= (byte) (1 + random.nextInt(255));
-                return Arrays.equals(other, packet) ? new byte[0] : other;
+                    mutated[random.nextInt(mutated.length)] ^= (byte) (1 + random.nextInt(255));
+                return Arrays.equals(mutated, packet) ? new byte[0] : mutated;
             }
         }
     }
@@ -165,10 +165,10 @@ class HostileBytesTest {
             assertThat(node.badPackets(reason)).as(reason.name()).isPositive();
     }
 
-    /** The checksum is right, so the node decodes the messages: random bodies and mutated messages. */
+    /** Mutates message bodies but keeps the checksum valid, so that the node decodes them. */
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {4, 5})
-    void noMessageOfAMemberThrows(long seed) {
+    void mutatedMessagesWithAValidChecksumNeverThrow(long seed) {
         RandomGenerator random = random(seed);
         NodeMachine node = nodeWithMembers(null);
         Envelope envelope = new Envelope("c", null, 1);
@@ -189,7 +189,8 @@ class HostileBytesTest {
             effects.clear();
             if (node.nextDeadlineNanos() <= now) node.handle(new Input.Tick(), now, effects);
             effects.clear();
-            // The node may have lost a name conflict. Or its table is full of corrupt names, which only slows it down.
+            // Start over if the node stopped after losing a name conflict, and periodically because corrupt names fill
+            // its member table and slow it down.
             if (node.nextDeadlineNanos() == Long.MAX_VALUE || i % 10_000 == 0) node = nodeWithMembers(null);
         }
         assertThat(node.nextDeadlineNanos()).isLessThan(Long.MAX_VALUE);
@@ -245,7 +246,7 @@ class HostileBytesTest {
         node.handle(new Input.StreamBytes(-1, frame(bad)), 2, effects);
         assertThat(effects.list()).containsExactly(new Effect.CloseStream(-1));
         effects.clear();
-        // Later bytes on the stream do not count either.
+        // Later bytes on the stream are ignored too.
         node.handle(
                 new Input.StreamBytes(-1, frame(packet(null, 1, new Message.MemberRecord(member(99))))), 3, effects);
         assertThat(effects.list()).isEmpty();
@@ -275,14 +276,14 @@ class HostileBytesTest {
     @Test
     void incompletePacketsCannotExhaustMemory() {
         NodeMachine node = nodeWithMembers(null);
-        ByteBuffer announced = ByteBuffer.allocate(1 << 20).putInt(0, 16 << 20);
+        ByteBuffer firstChunk = ByteBuffer.allocate(1 << 20).putInt(0, 16 << 20);
         ByteBuffer chunk = ByteBuffer.allocate(1 << 20);
         int closed = 0;
         for (long stream = -1; stream >= -64; stream--) {
             handle(node, new Input.StreamAccepted(stream, address(7)));
             handle(node, new Input.StreamBytes(stream, frame(packet(null, 1)))); // authenticates the stream
             for (int i = 0; i < 8; i++) {
-                node.handle(new Input.StreamBytes(stream, (i == 0 ? announced : chunk).duplicate()), 2, effects);
+                node.handle(new Input.StreamBytes(stream, (i == 0 ? firstChunk : chunk).duplicate()), 2, effects);
                 closed += effects.list().size();
                 effects.clear();
             }

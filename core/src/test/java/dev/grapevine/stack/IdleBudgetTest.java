@@ -6,9 +6,9 @@ import dev.grapevine.wire.KeyRing;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the arithmetic of docs/protocols/native.md on idle nodes in a perfect network with a delay of 1 ms. */
+/** Checks the idle bandwidth stated in docs/protocols/native.md, on a lossless network with a delay of 1 ms. */
 class IdleBudgetTest {
-    private static final int HEADERS = 28; // IPv4 and UDP
+    private static final int HEADER_BYTES = 28; // IPv4 and UDP
 
     private long bytes;
 
@@ -19,7 +19,7 @@ class IdleBudgetTest {
         NodeNet net = new NodeNet(size, keys) {
             @Override
             void sent(int from, int to, byte[] packet) {
-                bytes += packet.length + HEADERS;
+                bytes += packet.length + HEADER_BYTES;
             }
         };
         net.run(60 * NodeNet.SECOND);
@@ -28,8 +28,8 @@ class IdleBudgetTest {
         bytes = 0;
         net.run(100 * NodeNet.SECOND);
         double perNodeAndSecond = bytes / 100.0 / size;
-        // 3 to 4 B/s of it are coordinates, sent once a minute. Sequences below 128 take a byte less, and a node's
-        // phase may add one probe within the hundred seconds.
+        // Coordinates, sent once a minute, account for 3 to 4 B/s. Sequence numbers below 128 take one byte less, and
+        // the probe phase may add one probe within the 100 seconds.
         assertThat(perNodeAndSecond).isBetween(maxBytesPerSecond - 3.0, maxBytesPerSecond * 1.01);
     }
 }

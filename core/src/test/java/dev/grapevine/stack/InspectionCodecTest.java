@@ -12,8 +12,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class InspectionCodecTest {
-    /** Encoded by commit 1648ff32, whose classes had other names. */
-    private static final byte[] VECTOR = HexFormat.of().parseHex("""
+    /**
+     * A golden encoding from commit 1648ff32. It contains that commit's class names, which are part of the wire format.
+     */
+    private static final byte[] GOLDEN_BYTES = HexFormat.of().parseHex("""
             0b196465762e677261706576696e652e6e6f64652e5265706f727406046e6f64650501610761646472657373050b3132372e\
             302e302e313a310770726f626c656d050574616b656e056b6e6f776e0304076d656d6265727307010b1f6465762e67726170\
             6576696e652e6e6f64652e5265706f7274244b6e6f776e05046e616d650501620673746174757305066661696c6564076164\
@@ -28,8 +30,8 @@ class InspectionCodecTest {
 
     @Test
     void theWireFormatIsStable() {
-        assertThat(report("taken").encode()).isEqualTo(VECTOR);
-        assertThat(InspectionReport.decode(VECTOR)).isEqualTo(report("taken"));
+        assertThat(report("taken").encode()).isEqualTo(GOLDEN_BYTES);
+        assertThat(InspectionReport.decode(GOLDEN_BYTES)).isEqualTo(report("taken"));
     }
 
     @Test
@@ -39,8 +41,8 @@ class InspectionCodecTest {
 
     @Test
     void everyTruncationIsRejected() {
-        for (int length = 0; length < VECTOR.length; length++) {
-            byte[] truncated = Arrays.copyOf(VECTOR, length);
+        for (int length = 0; length < GOLDEN_BYTES.length; length++) {
+            byte[] truncated = Arrays.copyOf(GOLDEN_BYTES, length);
             assertThatThrownBy(() -> InspectionReport.decode(truncated)).isInstanceOf(MalformedPacketException.class);
         }
     }

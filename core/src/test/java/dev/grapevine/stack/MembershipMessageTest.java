@@ -35,7 +35,7 @@ class MembershipMessageTest {
     private static final int MEMBER_RECORD = 11;
     private static final int FAILED = 15;
 
-    private static final Member FULL = new Member(
+    private static final Member EXTREME_MEMBER = new Member(
             "näme",
             Member.MAX_GENERATION,
             Member.MAX_INCARNATION,
@@ -51,22 +51,22 @@ class MembershipMessageTest {
                 new Message.Ping(0xFFFF, -1, Integer.MIN_VALUE),
                 new Message.Ack(300, 77),
                 new Message.PingRequest(5, 6, address(1)),
-                new Message.PingRequest(5, 6, FULL.address()),
+                new Message.PingRequest(5, 6, EXTREME_MEMBER.address()),
                 new Message.Nack(0xFFFF),
                 new Message.ConfirmRequest("a", 1, 2),
                 new Message.Join(member(1), address(2)),
-                new Message.Join(FULL, FULL.address()),
-                new Message.ObservedAddress(FULL.address()),
-                new Message.Overlay(FULL, new HyParView.Message.ForwardJoin(address(1), 6)),
-                new Message.Overlay(FULL, new HyParView.Message.Shuffle(address(1), List.of(FULL.address()), 6)),
+                new Message.Join(EXTREME_MEMBER, EXTREME_MEMBER.address()),
+                new Message.ObservedAddress(EXTREME_MEMBER.address()),
+                new Message.Overlay(EXTREME_MEMBER, new HyParView.Message.ForwardJoin(address(1), 6)),
+                new Message.Overlay(EXTREME_MEMBER, new HyParView.Message.Shuffle(address(1), List.of(EXTREME_MEMBER.address()), 6)),
                 new Message.SyncRequest(4, new int[16]),
                 new Message.SyncRequest(8, new int[256]),
                 new Message.SyncSummary(5, 31, 1, -1, new int[0], new int[0]),
                 new Message.SyncSummary(8, 255, 0, 9, new int[] {1, 2}, new int[] {3, 4}),
                 new Message.SyncPull(new int[0]),
                 new Message.SyncPull(new int[] {-1, 0, 1}),
-                new Message.MemberRecord(FULL.withStatus(Status.LEFT, 1)),
-                new Message.NameConflict(FULL, 86_400_000),
+                new Message.MemberRecord(EXTREME_MEMBER.withStatus(Status.LEFT, 1)),
+                new Message.NameConflict(EXTREME_MEMBER, 86_400_000),
                 new Message.Announce(0, 0, -1, Message.Announce.Kind.JOINED, List.of(), List.of()),
                 new Message.Announce(1, 2, 3, Message.Announce.Kind.JOINED_SINGLY, List.of(member(1)), List.of()),
                 new Message.Announce(
@@ -74,9 +74,9 @@ class MembershipMessageTest {
                         Long.MIN_VALUE,
                         7,
                         Message.Announce.Kind.RETURNED,
-                        List.of(FULL, member(1)),
+                        List.of(EXTREME_MEMBER, member(1)),
                         List.of(member(2))),
-                new Update.Alive(FULL, 255),
+                new Update.Alive(EXTREME_MEMBER, 255),
                 new Update.Suspect("a", 1, 2, "b", 3),
                 new Update.Failed("a", 1, 2, new FailureReport("j", List.of(), List.of(), 0, 0), 3),
                 new Update.Failed("a", 1, 2, failureReport(), 0),
@@ -127,12 +127,12 @@ class MembershipMessageTest {
         ByteBuffer packet = encoded(message);
         int type = Wire.u8(packet);
         int length = (int) Wire.varint(packet);
-        boolean hasOptional = message instanceof Message.Ack ack && ack.digest() != 0; // the last four bytes
-        for (int cut = 0; cut < length; cut++) {
-            if (hasOptional && cut == length - 4) continue;
-            ByteBuffer body = packet.slice(packet.position(), cut);
+        boolean hasOptionalField = message instanceof Message.Ack ack && ack.digest() != 0; // an ack's digest (the last four bytes) is optional
+        for (int truncatedLength = 0; truncatedLength < length; truncatedLength++) {
+            if (hasOptionalField && truncatedLength == length - 4) continue;
+            ByteBuffer body = packet.slice(packet.position(), truncatedLength);
             assertThatThrownBy(() -> Message.decode(type, body, member -> member))
-                    .as("%d of %d bytes", cut, length)
+                    .as("%d of %d bytes", truncatedLength, length)
                     .isInstanceOf(MalformedPacketException.class);
         }
     }
@@ -160,7 +160,7 @@ class MembershipMessageTest {
 
     @Test
     void aPingAndItsAckStayWithinTheIdleBudget() {
-        // docs/protocols/native.md: sequences of a probe take at most two bytes.
+        // docs/protocols/native.md: a probe's sequence number takes at most two bytes.
         assertThat(TypedMessage.of(new Message.Ping((1 << 14) - 1, -1, -1)).sizeBytes())
                 .isEqualTo(12);
         assertThat(TypedMessage.of(new Message.Ack((1 << 14) - 1, 0)).sizeBytes())
@@ -176,16 +176,16 @@ class MembershipMessageTest {
 
     @Test
     void aValueOutOfItsRangeIsMalformed() {
-        assertMalformed(NACK, 0x80, 0x80, 4); // sequence 65536
-        assertMalformed(CONFIRM_REQUEST, 0, 1, 1); // a name of no bytes
+        assertMalformed(NACK, 0x80, 0x80, 4); // sequence number 65536
+        assertMalformed(CONFIRM_REQUEST, 0, 1, 1); // empty name
         assertMalformed(CONFIRM_REQUEST, 1, 'a', 255, 255, 255, 255, 255, 255, 127, 0); // generation above 48 bits
         assertMalformed(CONFIRM_REQUEST, 1, 'a', 0, 255, 255, 255, 255, 255, 127); // incarnation above 40 bits
         assertMalformed(MEMBER_RECORD, 4, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 1, 1, 0); // no such status
         assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 0, 1, 1, 0); // port 0
-        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // the wildcard
+        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // wildcard address
         // Asks a relay to send to port 0.
         assertMalformed(PING_REQUEST, 0, 0, 0, 0, 0, 4, 10, 0, 0, 1, 0, 0);
-        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // protocols 2..1
+        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // min protocol version above max
         assertMalformed(SYNC_REQUEST, 3);
         assertMalformed(SYNC_REQUEST, 9);
         assertMalformed(SYNC_SUMMARY, 4, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0); // bucket 16 of 16

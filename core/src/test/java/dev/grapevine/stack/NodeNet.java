@@ -40,17 +40,17 @@ class NodeNet {
     }
 
     /** One end of a stream. */
-    private record End(int node, long stream) {}
+    private record StreamEnd(int node, long stream) {}
 
     final List<NodeMachine> nodes = new ArrayList<>();
     private final PriorityQueue<Arrival> inFlight = new PriorityQueue<>();
-    private final Map<End, End> streams = new HashMap<>(); // only looked up
+    private final Map<StreamEnd, StreamEnd> streams = new HashMap<>(); // never iterated, so hash order does not matter
     private final Effects effects = new Effects();
     int isolated = -1; // no packet reaches or leaves this node
     private long now;
     private long order;
 
-    /** Starts this many nodes, which join through the first one. */
+    /** Starts {@code size} nodes, which join through the first one. */
     NodeNet(int size, @Nullable KeyRing keys) {
         for (int i = 0; i < size; i++) nodes.add(new NodeMachine(settings(i, keys), random(i)));
         for (int i = 0; i < size; i++) {
@@ -127,9 +127,9 @@ class NodeNet {
 
     private void handle(int node, Input input) {
         nodes.get(node).handle(input, now, effects);
-        List<Effect> performed = new ArrayList<>();
+        List<Effect> copies = new ArrayList<>();
         for (Effect effect : effects.list())
-            performed.add(
+            copies.add(
                     switch (effect) {
                         case Effect.SendDatagram(Address to, ByteBuffer packet) ->
                             new Effect.SendDatagram(to, copy(packet));
@@ -138,7 +138,7 @@ class NodeNet {
                         default -> effect;
                     });
         effects.clear();
-        for (Effect effect : performed) perform(node, effect);
+        for (Effect effect : copies) perform(node, effect);
     }
 
     private static ByteBuffer copy(ByteBuffer bytes) {
@@ -156,14 +156,14 @@ class NodeNet {
                     schedule(node, 1, new Input.StreamClosed(stream, CloseReason.TIMED_OUT));
                     return;
                 }
-                End peer = new End(node(to), - ++order);
-                streams.put(new End(node, stream), peer);
-                streams.put(peer, new End(node, stream));
+                StreamEnd peer = new StreamEnd(node(to), - ++order);
+                streams.put(new StreamEnd(node, stream), peer);
+                streams.put(peer, new StreamEnd(node, stream));
                 schedule(peer.node(), 1, new Input.StreamAccepted(peer.stream(), address(node + 1)));
                 schedule(node, 2, new Input.StreamConnected(stream));
             }
             case Effect.WriteStream(long stream, ByteBuffer bytes) -> {
-                End peer = streams.get(new End(node, stream));
+                StreamEnd peer = streams.get(new StreamEnd(node, stream));
                 if (peer == null) return;
                 byte[] frame = bytes.array();
                 sent(node, peer.node(), Arrays.copyOfRange(frame, FrameDecoder.HEADER_BYTES, frame.length));
@@ -171,7 +171,7 @@ class NodeNet {
                 schedule(node, 1, new Input.StreamDrained(stream));
             }
             case Effect.CloseStream(long stream) -> {
-                End peer = streams.remove(new End(node, stream));
+                StreamEnd peer = streams.remove(new StreamEnd(node, stream));
                 schedule(node, 1, new Input.StreamClosed(stream, CloseReason.LOCAL));
                 if (peer != null && streams.remove(peer) != null)
                     schedule(peer.node(), 1, new Input.StreamClosed(peer.stream(), CloseReason.REMOTE));
@@ -188,17 +188,17 @@ class NodeNet {
     void run(long nanos) {
         long until = now + nanos;
         while (true) {
-            int due = -1;
+            int dueNode = -1;
             long next = inFlight.isEmpty() ? Long.MAX_VALUE : inFlight.peek().atNanos();
             for (int i = 0; i < nodes.size(); i++) {
                 if (nodes.get(i).nextDeadlineNanos() >= next) continue;
                 next = nodes.get(i).nextDeadlineNanos();
-                due = i;
+                dueNode = i;
             }
             if (next > until) break;
             now = Math.max(now, next);
-            if (due >= 0) {
-                handle(due, new Input.Tick());
+            if (dueNode >= 0) {
+                handle(dueNode, new Input.Tick());
             } else {
                 Arrival arrival = inFlight.remove();
                 handle(arrival.to(), arrival.input());

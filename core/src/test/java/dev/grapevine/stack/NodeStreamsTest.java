@@ -69,7 +69,7 @@ class NodeStreamsTest {
             writer,
             envelope);
 
-    private List<Effect> at(long nowNanos, Runnable input) {
+    private List<Effect> effectsAt(long nowNanos, Runnable input) {
         effects.clear();
         sessions.begin(nowNanos, effects, SELF, 1);
         writer.begin(effects);
@@ -85,16 +85,16 @@ class NodeStreamsTest {
 
     @Test
     void theFirstMessageOpensAStreamAndLaterOnesShareIt() {
-        assertThat(at(0, () -> send(10, true))).containsExactly(new Effect.OpenStream(1, PEER, SECOND));
-        assertThat(at(1, () -> send(20, true))).isEmpty();
-        List<Effect> sent = at(2, () -> streams.connected(1));
+        assertThat(effectsAt(0, () -> send(10, true))).containsExactly(new Effect.OpenStream(1, PEER, SECOND));
+        assertThat(effectsAt(1, () -> send(20, true))).isEmpty();
+        List<Effect> sent = effectsAt(2, () -> streams.connected(1));
         assertThat(sent)
                 .hasSize(3)
                 .allMatch(effect -> effect instanceof Effect.WriteStream write && write.stream() == 1);
         assertThat(types(sent.get(0))).as("the first packet is empty").isEmpty();
-        assertThat(types(sent.get(1))).containsExactly(11, TYPE); // the sender, then the message
+        assertThat(types(sent.get(1))).containsExactly(11, TYPE); // the sender's member record, then the message
         assertThat(types(sent.get(2))).containsExactly(TYPE);
-        assertThat(at(3, () -> send(30, true))).hasSize(1);
+        assertThat(effectsAt(3, () -> send(30, true))).hasSize(1);
     }
 
     private static List<Integer> types(Effect written) {
@@ -112,47 +112,47 @@ class NodeStreamsTest {
 
     @Test
     void sendingPausesWhileAPeerReadsNothing() {
-        at(0, () -> send(1, true));
-        at(0, () -> streams.connected(1));
-        at(0, () -> send(5 << 20, true)); // a single message above the limit may wait
-        assertThat(at(0, () -> send(1, false))).isEmpty();
-        at(0, () -> streams.drained(1));
-        assertThat(at(0, () -> send(1, true))).hasSize(1);
+        effectsAt(0, () -> send(1, true));
+        effectsAt(0, () -> streams.connected(1));
+        effectsAt(0, () -> send(5 << 20, true)); // one message may exceed the queue limit
+        assertThat(effectsAt(0, () -> send(1, false))).isEmpty();
+        effectsAt(0, () -> streams.drained(1));
+        assertThat(effectsAt(0, () -> send(1, true))).hasSize(1);
     }
 
     @Test
     void aStreamThatBreaksWithUnsentMessagesIsReported() {
-        at(0, () -> send(1, true));
-        at(0, () -> streams.closed(1, CloseReason.REFUSED));
+        effectsAt(0, () -> send(1, true));
+        effectsAt(0, () -> streams.closed(1, CloseReason.REFUSED));
         assertThat(reports).containsExactly("broken " + PEER);
-        assertThat(at(0, () -> send(1, true))).containsExactly(new Effect.OpenStream(2, PEER, SECOND));
+        assertThat(effectsAt(0, () -> send(1, true))).containsExactly(new Effect.OpenStream(2, PEER, SECOND));
     }
 
     @Test
     void anIdleStreamIsClosedWithoutAReport() {
-        at(0, () -> send(1, true));
-        at(0, () -> streams.connected(1));
-        at(0, () -> streams.drained(1));
-        assertThat(at(4 * SECOND, streams::tick)).isEmpty();
-        assertThat(at(5 * SECOND, streams::tick)).containsExactly(new Effect.CloseStream(1));
+        effectsAt(0, () -> send(1, true));
+        effectsAt(0, () -> streams.connected(1));
+        effectsAt(0, () -> streams.drained(1));
+        assertThat(effectsAt(4 * SECOND, streams::tick)).isEmpty();
+        assertThat(effectsAt(5 * SECOND, streams::tick)).containsExactly(new Effect.CloseStream(1));
         reports.clear();
-        at(5 * SECOND, () -> streams.closed(1, CloseReason.LOCAL));
+        effectsAt(5 * SECOND, () -> streams.closed(1, CloseReason.LOCAL));
         assertThat(reports).isEmpty();
         assertThat(streams.nextDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
     void aStreamWithUnsentBytesIsNotIdle() {
-        at(0, () -> send(1, true));
-        at(0, () -> streams.connected(1));
-        assertThat(at(5 * SECOND, streams::tick)).isEmpty();
+        effectsAt(0, () -> send(1, true));
+        effectsAt(0, () -> streams.connected(1));
+        assertThat(effectsAt(5 * SECOND, streams::tick)).isEmpty();
     }
 
     @Test
     void aPeersStreamIsClosedAfterABadPacket() {
-        at(0, () -> streams.accepted(-1, PEER));
-        assertThat(at(0, () -> streams.bytes(-1, frame(2)))).isEmpty();
-        assertThat(at(0, () -> streams.bytes(-1, frame(1)))).containsExactly(new Effect.CloseStream(-1));
+        effectsAt(0, () -> streams.accepted(-1, PEER));
+        assertThat(effectsAt(0, () -> streams.bytes(-1, frame(2)))).isEmpty();
+        assertThat(effectsAt(0, () -> streams.bytes(-1, frame(1)))).containsExactly(new Effect.CloseStream(-1));
         assertThat(reports).containsExactly("messages of 2 from " + PEER, "messages of 1 from " + PEER);
     }
 
@@ -170,40 +170,40 @@ class NodeStreamsTest {
 
     @Test
     void unauthenticatedStreamsAreLimitedInNumberAndTime() {
-        at(0, () -> streams.accepted(-1, PEER));
-        at(0, () -> streams.bytes(-1, frame(0)));
+        effectsAt(0, () -> streams.accepted(-1, PEER));
+        effectsAt(0, () -> streams.bytes(-1, frame(0)));
         int closed = 0;
         for (long id = -2; id >= -1_000; id--) {
             long stream = id;
-            closed += at(1, () -> streams.accepted(stream, address(9))).size();
+            closed += effectsAt(1, () -> streams.accepted(stream, address(9))).size();
         }
         assertThat(closed).as("the oldest unauthenticated streams are evicted").isEqualTo(999 - 256);
         // A new member still gets a stream.
-        at(2, () -> streams.accepted(-1_001, PEER));
-        assertThat(at(2, () -> streams.bytes(-1_001, frame(0)))).isEmpty();
-        assertThat(at(2, () -> streams.bytes(-1_001, frame(100_000)))).isEmpty();
+        effectsAt(2, () -> streams.accepted(-1_001, PEER));
+        assertThat(effectsAt(2, () -> streams.bytes(-1_001, frame(0)))).isEmpty();
+        assertThat(effectsAt(2, () -> streams.bytes(-1_001, frame(100_000)))).isEmpty();
         // An unauthenticated peer cannot keep a stream open by trickling bytes.
-        at(2 * SECOND, () -> streams.bytes(-1_000, ByteBuffer.wrap(new byte[1])));
-        List<Effect> late = List.copyOf(at(1 + 3 * SECOND, streams::tick));
-        assertThat(late).hasSize(255).contains(new Effect.CloseStream(-1_000));
-        assertThat(closes(late, -1) || closes(late, -1_001)).isFalse();
+        effectsAt(2 * SECOND, () -> streams.bytes(-1_000, ByteBuffer.wrap(new byte[1])));
+        List<Effect> timedOut = List.copyOf(effectsAt(1 + 3 * SECOND, streams::tick));
+        assertThat(timedOut).hasSize(255).contains(new Effect.CloseStream(-1_000));
+        assertThat(closes(timedOut, -1) || closes(timedOut, -1_001)).isFalse();
     }
 
     @Test
     void anUnauthenticatedStreamThatDeclaresALargePacketIsClosed() {
-        at(0, () -> streams.accepted(-1, PEER));
+        effectsAt(0, () -> streams.accepted(-1, PEER));
         ByteBuffer large = ByteBuffer.allocate(4).putInt(1 << 20).flip();
-        assertThat(closes(at(0, () -> streams.bytes(-1, large)), -1)).isTrue();
+        assertThat(closes(effectsAt(0, () -> streams.bytes(-1, large)), -1)).isTrue();
     }
 
     @Test
     void aFailedStreamIsReportedToItsProbeUnlessItWasAcked() {
-        at(0, () -> streams.open(PEER, 7, new Message.Ping(7, 0, 0), SECOND));
-        at(0, () -> streams.closed(1, CloseReason.TIMED_OUT));
-        at(0, () -> streams.open(PEER, 8, new Message.Ping(8, 0, 0), SECOND));
-        at(0, () -> streams.connected(2));
-        at(0, () -> streams.bytes(2, frame(2)));
-        at(0, () -> streams.closed(2, CloseReason.REMOTE));
+        effectsAt(0, () -> streams.open(PEER, 7, new Message.Ping(7, 0, 0), SECOND));
+        effectsAt(0, () -> streams.closed(1, CloseReason.TIMED_OUT));
+        effectsAt(0, () -> streams.open(PEER, 8, new Message.Ping(8, 0, 0), SECOND));
+        effectsAt(0, () -> streams.connected(2));
+        effectsAt(0, () -> streams.bytes(2, frame(2)));
+        effectsAt(0, () -> streams.closed(2, CloseReason.REMOTE));
         assertThat(reports).containsExactly("probe 7 of " + PEER + " failed: TIMED_OUT", "messages of 2 from " + PEER);
     }
 }

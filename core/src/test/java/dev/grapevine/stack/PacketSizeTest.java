@@ -16,7 +16,8 @@ class PacketSizeTest {
     private static final int LAST = NODES - 1;
 
     /**
-     * The join is buffered during address validation, filled up with piggybacked updates; a handshake then precedes it.
+     * A join is filled with piggybacked updates and buffered during address validation. It must still fit once the
+     * handshake is prepended.
      */
     @ParameterizedTest(name = "with a key: {0}")
     @ValueSource(booleans = {false, true})
@@ -31,7 +32,7 @@ class PacketSizeTest {
         };
         net.isolated = LAST;
         net.run(10 * NodeNet.SECOND);
-        for (int i = 0; i < LAST; i++) // of different length, so that they fill a packet to its last bytes
+        for (int i = 0; i < LAST; i++) // tags of varying length, so that updates fill a packet completely
         net.command(i, new MemberCommand.SetTags(Tags.of(Map.of("pad_", "x".repeat(i % 20)))));
         net.run(NodeNet.SECOND / 3);
         net.isolated = -1;

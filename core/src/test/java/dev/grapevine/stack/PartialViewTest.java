@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node with partial views, packet by packet. */
+/** Tests a single node in partial-view (HyParView) mode by feeding it packets. */
 class PartialViewTest {
-    private static final int OVERLAY = 18; // the type in docs/protocols/native.md
+    private static final int OVERLAY = 18; // message type, see docs/protocols/native.md
 
     private static final List<HyParView.Message> SAMPLES = List.of(
             new HyParView.Message.Join(),
@@ -113,12 +113,12 @@ class PartialViewTest {
     }
 
     @Test
-    void aNodeWithoutNeighborsTriesEverySender() {
+    void aNodeWithoutNeighborsSendsANeighborRequestToAnySender() {
         assertThat(receive(2, new Message.Ping(1, 0, 0))).contains(new HyParView.Message.Neighbor(true));
     }
 
     @Test
-    void endlessJoinsFillOnlyTheViews() {
+    void viewsStayBoundedUnderManyJoins() {
         for (int i = 2; i < 5000; i++) receive(i, new Message.Join(member(i), address(1)));
         assertThat(neighbors()).hasSize(5);
         assertThat(node.membership().passiveView()).hasSize(30);

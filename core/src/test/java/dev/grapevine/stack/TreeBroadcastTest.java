@@ -15,18 +15,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TreeBroadcastTest {
     private static final long BYTES_PER_SECOND = 1 << 20;
 
-    private record Number(int value) implements Encodable {
+    private record IntMessage(int value) implements Encodable {
         @Override
-        public Number visitFields(Fields f) {
-            return new Number(f.i32(value));
+        public IntMessage visitFields(Fields f) {
+            return new IntMessage(f.i32(value));
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 9, 50, 300})
-    void everyMemberReceivesEachMessageOnceAndSoon(int nodes) {
+    void everyMemberReceivesEachMessageOnceWithinSixHops(int nodes) {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
-                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(nodes);
@@ -40,35 +40,35 @@ class TreeBroadcastTest {
                 receivers.add(to);
             }
         });
-        net.submit(nodes / 2, new TreeBroadcast.Broadcast(33, new Number(5)));
+        net.submit(nodes / 2, new TreeBroadcast.Broadcast(33, new IntMessage(5)));
         net.run(6_000_000); // six hops
         assertThat(receivers).hasSize(nodes - 1).doesNotHaveDuplicates().doesNotContain(nodes / 2);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, Long.MIN_VALUE})
-    void aForgedArcCausesAtMostOneMessageToEachMember(long length) {
+    void aForgedRingRangeCausesAtMostOneMessagePerMember(long length) {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
-                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
-        TreeBroadcast.Message forged = new TreeBroadcast.Message(Address.loopback(1), length, 33, new Number(5));
+        TreeBroadcast.Message forged = new TreeBroadcast.Message(Address.loopback(1), length, 33, new IntMessage(5));
         net.inject(3, new dev.grapevine.protocol.Protocol.Input.Received<>(net.address(4), forged));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isLessThan(50);
     }
 
     @Test
-    void forgedMessagesCostEachNodeALimitedNumberOfBytesASecond() {
+    void forwardingOfForgedMessagesIsRateLimited() {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
-                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(2_000, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
-        TreeBroadcast.Message forged = new TreeBroadcast.Message(net.address(4), -1, 33, new Number(5));
+        TreeBroadcast.Message forged = new TreeBroadcast.Message(net.address(4), -1, 33, new IntMessage(5));
         for (int i = 0; i < 10_000; i++)
             net.inject(3, new dev.grapevine.protocol.Protocol.Input.Received<>(Address.loopback(1), forged));
         net.run(100_000_000L);
@@ -83,22 +83,22 @@ class TreeBroadcastTest {
      * A node advertises a new address. Until the others know it, they and the node disagree about its ring position.
      */
     @Test
-    void aMessageEndsWhileMembersDisagreeOnAddresses() {
+    void aBroadcastTerminatesWhileMembersDisagreeOnAddresses() {
         ProtocolNet<TreeBroadcast.Message, TreeBroadcast.Broadcast, TreeBroadcast> net = new ProtocolNet<>(
-                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new Number(inner.getInt())),
+                body -> TreeBroadcast.Message.decode(body, (number, inner) -> new IntMessage(inner.getInt())),
                 (self, random) -> new TreeBroadcast(BYTES_PER_SECOND, true),
                 Long.getLong("grapevine.seed", 7));
         net.add(50);
         net.run(1_000_000_000L);
         net.detectionDelay(1_000_000_000_000L);
-        for (int node = 0; node < 5; node++) net.move(node, 1_000);
+        for (int node = 0; node < 5; node++) net.changePort(node, 1_000);
         net.observe(new ProtocolNet.Observer<>() {
             @Override
             public void sent(int from, int to, TreeBroadcast.Message message, int sizeBytes) {
                 assertThat(net.messages()).isLessThan(70 * 50);
             }
         });
-        for (int node = 0; node < 50; node++) net.submit(node, new TreeBroadcast.Broadcast(33, new Number(5)));
+        for (int node = 0; node < 50; node++) net.submit(node, new TreeBroadcast.Broadcast(33, new IntMessage(5)));
         net.run(1_000_000_000L);
         assertThat(net.messages()).isGreaterThan(40 * 50);
     }

@@ -15,22 +15,22 @@ final class Chaos {
 
     private Chaos() {}
 
-    /** Makes a random node that is up write, remove or wait. */
+    /** Makes a random live node write or delete a key, and sometimes await replication. */
     static void write(StateCluster cluster, int keys) {
         RandomGenerator random = cluster.random();
         int node = random.nextInt(cluster.nodes.length);
         if (!cluster.up[node]) return;
         StateKey key = key(cluster, node, keys);
-        Entry known = cluster.nodes[node].store().get(key);
-        // Sometimes the author has seen less than the node.
+        Entry current = cluster.nodes[node].store().get(key);
+        // Sometimes write with a stale causal context.
         VersionVector context =
-                key.isShared() && known != null && random.nextInt(3) == 0 ? olderContext(known, random) : null;
+                key.isShared() && current != null && random.nextInt(3) == 0 ? olderContext(current, random) : null;
         int before = cluster.updates.size();
         if (random.nextInt(3) == 0) cluster.write(node, key, null, context);
         else cluster.write(node, key, value(random), context);
         if (cluster.updates.size() == before || random.nextInt(4) != 0) return;
         LocalWrite write = cluster.updates.getLast();
-        if (write.version() > 0) cluster.await(node, write, random.nextInt(3) - 1);
+        if (write.version() > 0) cluster.awaitReplication(node, write, random.nextInt(3) - 1);
     }
 
     private static StateKey key(StateCluster cluster, int node, int keys) {
@@ -50,21 +50,21 @@ final class Chaos {
         return large;
     }
 
-    private static VersionVector olderContext(Entry known, RandomGenerator random) {
-        VersionVector seen = VersionVector.EMPTY;
-        for (Sibling sibling : known.siblings())
-            if (random.nextBoolean()) seen = seen.with(sibling.origin(), sibling.version());
-        return seen;
+    private static VersionVector olderContext(Entry current, RandomGenerator random) {
+        VersionVector context = VersionVector.EMPTY;
+        for (Sibling sibling : current.siblings())
+            if (random.nextBoolean()) context = context.with(sibling.origin(), sibling.version());
+        return context;
     }
 
-    /** Runs some time with faults, then without any until all nodes agree. */
+    /** Runs {@code rounds} rounds with faults, then runs without faults until all nodes converge. */
     static StateCluster run(int nodes, long seed, int rounds) {
         StateSettings settings = StateCluster.settings(INTERVAL, seed % 3 == 0 ? 20_000 : 1 << 20);
-        int spare = (int) (seed % 3); // prune version vectors early, so that it happens often
+        int spareOrigins = (int) (seed % 3); // prune version vectors early, so that it happens often
         StateCluster cluster = new StateCluster(
                 settings,
                 seed,
-                Stream.generate(() -> new StateStore(spare)).limit(nodes).toList());
+                Stream.generate(() -> new StateStore(spareOrigins)).limit(nodes).toList());
         cluster.datagramBytes = 400;
         RandomGenerator random = cluster.random();
         cluster.loss = random.nextDouble() * 0.5;
@@ -82,7 +82,7 @@ final class Chaos {
                 case 5 -> cluster.crash(random.nextInt(nodes));
                 case 6, 7, 8 -> {
                     int node = random.nextInt(nodes);
-                    StateStore store = new StateStore(spare);
+                    StateStore store = new StateStore(spareOrigins);
                     if (random.nextBoolean()) disks.get(node).fill(store);
                     cluster.restart(node, store);
                 }
@@ -96,7 +96,7 @@ final class Chaos {
         }
         cluster.loss = 0;
         cluster.heal();
-        for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, new StateStore(spare));
+        for (int i = 0; i < nodes; i++) if (!cluster.up[i]) cluster.restart(i, new StateStore(spareOrigins));
         cluster.runUntilConverged(300 * StateCluster.SECOND);
         return cluster;
     }

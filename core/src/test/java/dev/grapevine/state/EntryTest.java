@@ -29,8 +29,8 @@ class EntryTest {
     }
 
     /**
-     * Three nodes write, remove with contexts of their own or of others, and exchange entries. Returns all intermediate
-     * states.
+     * Returns all intermediate states of three nodes that write, delete and merge at random, sometimes with another
+     * state's causal context.
      */
     private static List<Entry> history(long seed) {
         RandomGenerator random = random(seed);
@@ -40,15 +40,15 @@ class EntryTest {
         states.add(Entry.ABSENT);
         for (int step = 0; step < 15; step++) {
             int node = random.nextInt(3);
-            VersionVector seen = random.nextBoolean()
+            VersionVector context = random.nextBoolean()
                     ? nodes[node].context()
                     : states.get(random.nextInt(states.size())).context();
             nodes[node] = switch (random.nextInt(4)) {
-                case 0 -> nodes[node].afterDelete(seen, ORIGINS.get(node), ++versions[node]);
+                case 0 -> nodes[node].afterDelete(context, ORIGINS.get(node), ++versions[node]);
                 case 1 -> merge(nodes[node], nodes[random.nextInt(3)]);
                 default ->
                     nodes[node].afterWrite(
-                            seen,
+                            context,
                             new Sibling(
                                     ORIGINS.get(node), ++versions[node], random.nextInt(9), Value.of(new byte[] {1})));
             };
@@ -69,9 +69,9 @@ class EntryTest {
             assertThat(merge(a, b)).isEqualTo(merge(b, a));
             assertThat(merge(merge(a, b), c)).isEqualTo(merge(a, merge(b, c)));
             assertThat(merge(a, a)).isEqualTo(a);
-            Entry joined = merge(a, b);
-            assertThat(merge(joined, a)).isEqualTo(joined); // the join keeps everything that a knew
-            assertThat(joined.context()).isEqualTo(a.context().join(b.context()));
+            Entry merged = merge(a, b);
+            assertThat(merge(merged, a)).isEqualTo(merged); // the merge already includes a
+            assertThat(merged.context()).isEqualTo(a.context().join(b.context()));
         }
     }
 

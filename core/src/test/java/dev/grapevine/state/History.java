@@ -8,14 +8,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The test oracle: every write and delete by its dot, and which dots each one overwrote, directly or transitively. It
- * decides whether a node has an update, and whether it shows a value that it should know is deleted.
+ * The test oracle. Records every write and delete by its dot (origin and version), and which dots overwrote it. Decides
+ * whether a node has an update, and whether it has resurrected an overwritten value.
  */
 final class History {
     record Dot(Origin origin, long version) {}
 
     private final Map<Dot, StateKey> keys = new LinkedHashMap<>();
-    private final Map<Dot, Set<Dot>> replacedBy = new HashMap<>(); // a write, and later ones whose authors saw it
+    private final Map<Dot, Set<Dot>> replacedBy = new HashMap<>(); // maps a write to the writes that overwrote it
     private final Set<Dot> deletes = new HashSet<>();
 
     /** Records a write; {@code before} holds the values that it overwrites. */
@@ -67,26 +67,26 @@ final class History {
     }
 
     /** Returns whether a store shows the update's value or a later one, or has removed it. */
-    boolean has(StateStore store, LocalWrite write) {
-        return has(store, write.key(), new Dot(write.origin(), write.version()), new HashSet<>());
+    boolean hasUpdate(StateStore store, LocalWrite write) {
+        return hasUpdate(store, write.key(), new Dot(write.origin(), write.version()), new HashSet<>());
     }
 
-    private boolean has(StateStore store, StateKey key, Dot dot, Set<Dot> visited) {
+    private boolean hasUpdate(StateStore store, StateKey key, Dot dot, Set<Dot> visited) {
         if (!visited.add(dot)) return false;
         Entry entry = store.get(key);
         if (entry != null) {
             for (Sibling sibling : entry.siblings())
                 if (sibling.origin().equals(dot.origin()) && sibling.version() == dot.version()) return true;
-            // Replaced: the value was here and is gone.
+            // The store has seen the write and has since overwritten it.
             if (entry.context().covers(dot.origin(), dot.version())) return true;
         }
         // A collected tombstone leaves no trace, so check that the deleted values are gone.
-        if (deletes.contains(dot)) return entry == null || !showsReplacedBy(entry, dot);
-        for (Dot next : replacedBy.getOrDefault(dot, Set.of())) if (has(store, key, next, visited)) return true;
+        if (deletes.contains(dot)) return entry == null || !showsValueDeletedBy(entry, dot);
+        for (Dot next : replacedBy.getOrDefault(dot, Set.of())) if (hasUpdate(store, key, next, visited)) return true;
         return false;
     }
 
-    private boolean showsReplacedBy(Entry entry, Dot delete) {
+    private boolean showsValueDeletedBy(Entry entry, Dot delete) {
         for (Sibling sibling : entry.siblings())
             if (replacedBy
                     .getOrDefault(new Dot(sibling.origin(), sibling.version()), Set.of())

@@ -54,7 +54,7 @@ class LwwMapTest {
             cluster.runFor(2_000_000 + random.nextLong(4 * INTERVAL));
         }
         cluster.heal();
-        cluster.loss = 0; // so only heartbeats find losses here
+        cluster.loss = 0; // with no further writes, only heartbeats detect the earlier losses
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         for (StateReplica node : cluster.nodes) {
             newest.forEach((key, value) ->

@@ -12,47 +12,47 @@ import org.junit.jupiter.api.Test;
  */
 class ManyRestartsTest {
     private static final int RESTARTS = TestRuns.size(1_500, 10_000);
-    private static final int EARLY = 1_000;
+    private static final int BASELINE_RESTARTS = 1_000;
     private static final long INTERVAL = 200_000_000L;
 
     private final StateCluster cluster = new StateCluster(2, StateCluster.settings(INTERVAL), 1);
 
     @Test
     void nothingGrowsWithTheNumberOfRestarts() {
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         cluster.restartFromDisk(1);
-        long[] disk = new long[2];
-        long sent = 0;
-        long early = 0;
+        long[] baselineDiskBytes = new long[2];
+        long bytesSent = 0;
+        long baselineBytesSent = 0;
         for (int restart = 1; restart <= RESTARTS; restart++) {
             if (restart <= 20 || restart % 20 == 0) cluster.restartFromDisk(0);
             else cluster.restart(0, new StateStore());
             cluster.runFor(2 * INTERVAL);
             long before = cluster.bytes;
             for (int key = 0; key < 4; key++) write(key % 2 == 0 ? "lx" : "mx", "k" + key, restart % 10);
-            cluster.count(0, "visits", 1);
+            cluster.increment(0, "visits", 1);
             cluster.runFor(15 * INTERVAL);
             cluster.published.clear();
             cluster.updates.clear();
-            sent += cluster.bytes - before;
-            if (restart == EARLY) {
-                early = sent;
-                for (int node = 0; node < 2; node++) disk[node] = sizeBytes(node);
+            bytesSent += cluster.bytes - before;
+            if (restart == BASELINE_RESTARTS) {
+                baselineBytesSent = bytesSent;
+                for (int node = 0; node < 2; node++) baselineDiskBytes[node] = diskBytes(node);
             }
             if (restart == RESTARTS)
                 for (int node = 0; node < 2; node++) {
-                    assertThat(sizeBytes(node)).isLessThan(disk[node] + 200);
+                    assertThat(diskBytes(node)).isLessThan(baselineDiskBytes[node] + 200);
                     assertThat(cluster.nodes[node].store().logs.all()).hasSizeLessThan(60);
                 }
             if (restart != 20 && restart != RESTARTS) continue;
             assertThat(CounterState.value(cluster.nodes[1].store(), "visits")).isEqualTo(restart);
             assertCheapWrites(restart);
         }
-        assertThat(sent / RESTARTS).as("bytes sent per process").isLessThan(early / EARLY * 11 / 10);
+        assertThat(bytesSent / RESTARTS).as("bytes sent per process").isLessThan(baselineBytesSent / BASELINE_RESTARTS * 11 / 10);
     }
 
     private void write(String kind, String key, int digit) {
-        if (kind.equals("counter")) cluster.count(0, key, 1);
+        if (kind.equals("counter")) cluster.increment(0, key, 1);
         else {
             StateKey stateKey = kind.equals("node state") ? cluster.nodeStateKey(0, key) : StateKey.shared(kind, key);
             cluster.put(0, stateKey, new byte[] {'v', (byte) ('0' + digit)});
@@ -70,16 +70,16 @@ class ManyRestartsTest {
                 assertThat((cluster.storedBytes[node] - before[node]) / 10)
                         .as("bytes of a write to %s on disk %d after %d restarts", kind, node, restarts)
                         .isLessThanOrEqualTo(120);
-            long sent = cluster.bytes;
+            long bytesSent = cluster.bytes;
             for (int i = 0; i < 50; i++) write(kind, "n" + i, i % 10);
             cluster.runFor(5 * INTERVAL);
-            assertThat((cluster.bytes - sent) / 50)
+            assertThat((cluster.bytes - bytesSent) / 50)
                     .as("bytes of a write to %s on the wire after %d restarts", kind, restarts)
-                    .isLessThanOrEqualTo(120); // many travel twice: at once, and in an exchange
+                    .isLessThanOrEqualTo(120); // many are sent twice: by eager push and by anti-entropy
         }
     }
 
-    private long sizeBytes(int node) {
+    private long diskBytes(int node) {
         return cluster.disks[node].values().stream()
                 .mapToLong(StateCluster::sizeBytes)
                 .sum();

@@ -36,7 +36,7 @@ class ModelCheckTest {
 
     private static final class World {
         final StateStore[] stores = new StateStore[NODES];
-        final Map<Sibling, Set<Long>> replaced = new HashMap<>(); // by which versions: origin × 1000 + version
+        final Map<Sibling, Set<Long>> replaced = new HashMap<>(); // the writes that overwrote a sibling, as node × 1000 + version
         final boolean large;
         Delayed delayed = new Delayed(0, List.of());
         int writes;
@@ -50,14 +50,14 @@ class ModelCheckTest {
         World copy(String step) {
             World copy = new World(large);
             for (int i = 0; i < NODES; i++) copy.stores[i] = Stores.copy(stores[i], 0);
-            replaced.forEach((dot, by) -> copy.replaced.put(dot, new HashSet<>(by)));
+            replaced.forEach((dot, overwriters) -> copy.replaced.put(dot, new HashSet<>(overwriters)));
             copy.delayed = delayed;
             copy.writes = writes;
             copy.trace = trace + step;
             return copy;
         }
 
-        String state() {
+        String fingerprint() {
             StringBuilder text = new StringBuilder();
             for (StateStore store : stores) {
                 text.append('|').append(dots(store.entries())).append(dots(store.pending));
@@ -101,50 +101,50 @@ class ModelCheckTest {
     @ParameterizedTest(name = "large values: {0}")
     @ValueSource(booleans = {false, true})
     void everyInterleavingConvergesAndResurrectsNothing(boolean large) {
-        Deque<World> todo = new ArrayDeque<>();
-        Set<String> known = new HashSet<>();
+        Deque<World> frontier = new ArrayDeque<>();
+        Set<String> visited = new HashSet<>();
         World first = new World(large);
-        if (large) { // two of them already have one
+        if (large) { // start with a large value on two of the stores
             write(first, 0, 0, true);
             send(first.stores[0], first.stores[1], true);
             fetch(first, 1);
         }
-        todo.add(first);
-        int depthEnd = 1;
+        frontier.add(first);
+        int levelSize = 1;
         int checked = 0;
-        int depths = large ? DEPTH - 1 : DEPTH;
-        for (int depth = 0; depth <= depths && !todo.isEmpty(); depth++) {
-            int next = 0;
-            for (int i = 0; i < depthEnd; i++) {
-                World world = todo.poll();
+        int maxDepth = large ? DEPTH - 1 : DEPTH;
+        for (int depth = 0; depth <= maxDepth && !frontier.isEmpty(); depth++) {
+            int nextLevelSize = 0;
+            for (int i = 0; i < levelSize; i++) {
+                World world = frontier.poll();
                 if (world == null) break;
                 checked++;
-                check(world);
-                converge(world);
-                if (depth == depths) continue;
-                for (World after : steps(world)) {
-                    if (!known.add(after.state())) continue;
-                    todo.add(after);
-                    next++;
+                assertNoResurrection(world);
+                assertConverges(world);
+                if (depth == maxDepth) continue;
+                for (World after : successors(world)) {
+                    if (!visited.add(after.fingerprint())) continue;
+                    frontier.add(after);
+                    nextLevelSize++;
                 }
             }
-            depthEnd = next;
+            levelSize = nextLevelSize;
         }
         assertThat(checked).isGreaterThan(DEPTH < 5 ? 10 : 5_000);
     }
 
-    private static List<World> steps(World from) {
-        List<World> steps = new ArrayList<>();
+    private static List<World> successors(World from) {
+        List<World> successors = new ArrayList<>();
         for (int node = 0; node < NODES; node++) {
             for (int key = 0; key < KEYS && from.writes < MAX_WRITES; key++) {
                 World written = from.copy(" n" + node + " writes k" + key);
                 write(written, node, key, true);
-                steps.add(written);
+                successors.add(written);
                 Entry entry = from.stores[node].get(key(key));
                 if (entry == null || entry.isTombstone()) continue;
                 World removed = from.copy(" n" + node + " removes k" + key);
                 write(removed, node, key, false);
-                steps.add(removed);
+                successors.add(removed);
             }
             for (int other = 0; other < NODES; other++) {
                 if (other == node) continue;
@@ -152,50 +152,50 @@ class ModelCheckTest {
                     World sent = from.copy(
                             " n" + node + (complete ? " sends everything to n" : " sends one update to n") + other);
                     send(sent.stores[node], sent.stores[other], complete);
-                    steps.add(sent);
+                    successors.add(sent);
                 }
-                List<Delta> several = pack(from.stores[node], from.stores[other], 48, 1 << 20);
-                if (several.size() > 1) {
+                List<Delta> deltas = pack(from.stores[node], from.stores[other], 48, 1 << 20);
+                if (deltas.size() > 1) {
                     World last = from.copy(" n" + node + " sends to n" + other + " and only the last message arrives");
-                    apply(several.subList(several.size() - 1, several.size()), last.stores[other]);
-                    steps.add(last);
+                    apply(deltas.subList(deltas.size() - 1, deltas.size()), last.stores[other]);
+                    successors.add(last);
                 }
                 List<Delta> packed = pack(from.stores[node], from.stores[other], 256, 1);
                 if (from.delayed.deltas.isEmpty() && !packed.isEmpty()) {
                     World later = from.copy(" n" + node + " sends n" + other + " a delayed message");
                     later.delayed = new Delayed(other, packed);
-                    steps.add(later);
+                    successors.add(later);
                 }
                 if (!mayHaveGap(from.stores[other])) continue;
                 World compared = from.copy(" n" + other + " compares with n" + node);
                 reconcile(compared.stores[node], compared.stores[other]);
-                steps.add(compared);
+                successors.add(compared);
             }
             if (from.delayed.to == node && !from.delayed.deltas.isEmpty()) {
                 World received = from.copy(" n" + node + " receives the delayed message");
                 apply(received.delayed.deltas, received.stores[node]);
-                steps.add(received);
+                successors.add(received);
             }
             if (!from.stores[node].pending.isEmpty()) {
                 World arrived = from.copy(" n" + node + " gets the bytes");
                 fetch(arrived, node);
-                steps.add(arrived);
+                successors.add(arrived);
             }
             if (!from.stores[node].collector.isEmpty()) {
                 World collected = from.copy(" n" + node + " collects tombstones while isolated");
                 collected.stores[node].collector.collect(from.stores[node].collector.cut(100));
-                steps.add(collected);
+                successors.add(collected);
             }
         }
-        return steps;
+        return successors;
     }
 
-    private static void write(World world, int node, int key, boolean value) {
+    private static void write(World world, int node, int key, boolean isPut) {
         StateStore store = world.stores[node];
         Entry before = store.get(key(key));
         byte[] bytes = new byte[world.large ? Value.INLINE_BYTES + 1 : 1];
         bytes[0] = (byte) world.writes;
-        long version = value
+        long version = isPut
                 ? store.put(origin(node), key(key), null, Value.of(bytes), 0)
                 : store.remove(origin(node), key(key), null);
         if (before != null)
@@ -226,7 +226,7 @@ class ModelCheckTest {
                 backlogs.add(new Backlog(log, Math.min(peerVersion, log.clock)));
         }
         if (backlogs.isEmpty()) return List.of();
-        List<Delta> decoded = new ArrayList<>(); // in encoded form, without large values
+        List<Delta> decoded = new ArrayList<>(); // encoded and decoded, which strips the bytes of large values
         DeltaPacker packer = new DeltaPacker(from, messageBytes, false);
         packer.pack(backlogs, budgetBytes);
         for (StateMessage.Encoded encoded : packer.packed())
@@ -282,24 +282,24 @@ class ModelCheckTest {
         return false;
     }
 
-    private static void check(World world) {
+    private static void assertNoResurrection(World world) {
         for (StateStore store : world.stores) {
             for (Entry entry : store.entries().values())
                 for (Sibling sibling : entry.siblings())
-                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
-                        if (store.visibleVersion(origin((int) (by / 1000))) >= by % 1000)
+                    for (long overwriter : world.replaced.getOrDefault(sibling, Set.of()))
+                        if (store.visibleVersion(origin((int) (overwriter / 1000))) >= overwriter % 1000)
                             throw new AssertionError(
                                     sibling.origin() + ":" + sibling.version() + " was resurrected:" + world.trace);
             for (Entry entry : store.pending.values())
                 for (Sibling sibling : entry.siblings())
-                    for (long by : world.replaced.getOrDefault(sibling, Set.of()))
-                        if (store.logs.of(origin((int) (by / 1000))).complete >= by % 1000)
+                    for (long overwriter : world.replaced.getOrDefault(sibling, Set.of()))
+                        if (store.logs.of(origin((int) (overwriter / 1000))).complete >= overwriter % 1000)
                             throw new AssertionError(
                                     sibling.origin() + ":" + sibling.version() + " is known again:" + world.trace);
         }
     }
 
-    private static void converge(World from) {
+    private static void assertConverges(World from) {
         World world = from.copy("; then");
         for (int round = 0; round < 4; round++)
             for (int a = 0; a < NODES; a++)
@@ -309,10 +309,10 @@ class ModelCheckTest {
                     if (mayHaveGap(world.stores[b])) reconcile(world.stores[a], world.stores[b]);
                     fetch(world, b);
                 }
-        check(world);
+        assertNoResurrection(world);
         for (StateStore store : world.stores)
             if (store.contentHash() != world.stores[0].contentHash()
                     || store.logs.hash() != world.stores[0].logs.hash())
-                throw new AssertionError("did not converge:" + from.trace + "\n" + world.state());
+                throw new AssertionError("did not converge:" + from.trace + "\n" + world.fingerprint());
     }
 }

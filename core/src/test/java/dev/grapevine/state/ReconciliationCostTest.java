@@ -29,15 +29,15 @@ class ReconciliationCostTest {
     }
 
     /**
-     * Returns entries written by three nodes that have left; with {@code tombstonesCollected}, some were deleted and
-     * collected.
+     * Returns a snapshot of entries written by three nodes that have left. With {@code tombstonesCollected}, some
+     * entries were deleted and their tombstones collected.
      */
-    static Snapshot written(int entries, boolean tombstonesCollected) {
+    static Snapshot snapshot(int entries, boolean tombstonesCollected) {
         Origin[] writers = {new Origin("w1", 1, true), new Origin("w2", 1, true), new Origin("w3", 1, true)};
         List<Saved> items = new ArrayList<>(entries);
         for (int i = 0; i < entries; i++) {
             Origin writer = writers[i % 3];
-            long version = 2L + i / 3; // the first of each was removed
+            long version = 2L + i / 3; // version 1 of each writer was deleted
             byte[] value = ByteBuffer.allocate(8).putInt(i).array();
             items.add(saved(
                     key(i),
@@ -46,25 +46,25 @@ class ReconciliationCostTest {
                             List.of(new Sibling(writer, version, 0, Value.of(value))))));
         }
         long last = 2L + (entries - 1) / 3;
-        VersionVector seen = VersionVector.EMPTY;
+        VersionVector completed = VersionVector.EMPTY;
         VersionVector collected = VersionVector.EMPTY;
         for (Origin origin : writers) {
-            seen = seen.with(origin, last);
+            completed = completed.with(origin, last);
             if (tombstonesCollected) collected = collected.with(origin, 1);
         }
-        return new Snapshot(items, seen, collected);
+        return new Snapshot(items, completed, collected);
     }
 
-    private static StateStore store(Snapshot known) {
+    private static StateStore store(Snapshot snapshot) {
         StateStore store = new StateStore();
-        known.fill(store);
+        snapshot.fill(store);
         return store;
     }
 
     static StateCluster pair(Snapshot first, Snapshot second) {
         StateCluster cluster =
                 new StateCluster(StateCluster.settings(INTERVAL), 1, List.of(store(first), store(second)));
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         return cluster;
     }
 
@@ -73,7 +73,7 @@ class ReconciliationCostTest {
         for (var entry : store.entries().entrySet())
             bytes += StorageCodec.key(entry.getKey()).length
                     + StorageCodec.value(new Saved(entry.getKey(), entry.getValue(), Entry.ABSENT)).length
-                    - 8; // its table
+                    - 8; // minus the record's origin table
         return bytes;
     }
 
@@ -82,7 +82,7 @@ class ReconciliationCostTest {
     void anEmptyJoinerReceivesEveryEntryOnce(boolean tombstonesCollected) {
         long startNanos = System.nanoTime();
         StateCluster cluster = pair(
-                written(ENTRIES, tombstonesCollected),
+                snapshot(ENTRIES, tombstonesCollected),
                 new Snapshot(List.of(), VersionVector.EMPTY, VersionVector.EMPTY));
         long setupMillis = (System.nanoTime() - startNanos) / 1_000_000;
         long elapsed = cluster.runUntilConverged(1200 * SECOND);
@@ -116,42 +116,42 @@ class ReconciliationCostTest {
     })
     void theCostOfMissedDeletesIsProportionalToTheDifference(int differences, int nightlyRuns, boolean changed) {
         int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
-        Snapshot all = written(ENTRIES, false);
-        long compared = 0;
-        long total = 0;
+        Snapshot all = snapshot(ENTRIES, false);
+        long comparisonBytes = 0;
+        long totalBytes = 0;
         for (int run = 0; run < runs; run++) {
             SplittableRandom random = new SplittableRandom(run * 1000L + differences);
             // While the other replica was unreachable, this one deleted and collected some entries, and wrote or
             // changed others. A changed entry counts as two differences, the old id and the new one.
             List<Saved> items = new ArrayList<>(all.items());
             Origin writer = new Origin("n100", 1, true);
-            VersionVector seen = all.completed();
+            VersionVector completed = all.completed();
             VersionVector collected = VersionVector.EMPTY;
             for (int i = 0; i < differences; i++) {
-                int at = random.nextInt(items.size());
+                int index = random.nextInt(items.size());
                 Sibling sibling = new Sibling(writer, i + 1, 0, Value.of(new byte[8]));
-                Saved old = items.get(at);
-                if (i % 2 == 0) items.remove(at);
+                Saved old = items.get(index);
+                if (i % 2 == 0) items.remove(index);
                 else if (changed)
                     items.set(
-                            at,
+                            index,
                             saved(old.key(), old.known().afterWrite(old.known().context(), sibling)));
                 else items.add(saved(key(ENTRIES + i), new Entry(VersionVector.of(writer, i + 1), List.of(sibling))));
-                seen = seen.with(writer, i + 1);
+                completed = completed.with(writer, i + 1);
                 if (i % 2 == 0) collected = collected.with(writer, i + 1);
             }
-            StateCluster cluster = pair(new Snapshot(items, seen, collected), all);
+            StateCluster cluster = pair(new Snapshot(items, completed, collected), all);
             assertThat(cluster.runUntilConverged(200 * SECOND)).isGreaterThanOrEqualTo(0);
             cluster.runFor(10 * INTERVAL);
             assertThat(cluster.nodes[1].store().visibleVersion(writer)).isEqualTo(differences);
-            compared += cluster.comparedBytes;
-            total += cluster.bytes;
+            comparisonBytes += cluster.reconciliationBytes;
+            totalBytes += cluster.bytes;
         }
         int ids = changed ? differences + differences / 2 : differences;
-        double bytesPerItem = ((double) compared / runs - 32) / ids;
+        double bytesPerItem = ((double) comparisonBytes / runs - 32) / ids;
         System.out.printf(
                 "%d keys (%d ids) of %d differ: %.1f bytes of comparison, %.1f an id beyond 32; %.0f bytes in all%n",
-                differences, ids, ENTRIES, (double) compared / runs, bytesPerItem, (double) total / runs);
+                differences, ids, ENTRIES, (double) comparisonBytes / runs, bytesPerItem, (double) totalBytes / runs);
         assertThat(bytesPerItem).isLessThanOrEqualTo(ids < 64 ? 35 : 28);
     }
 }

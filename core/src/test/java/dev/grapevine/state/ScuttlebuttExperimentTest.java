@@ -19,24 +19,24 @@ class ScuttlebuttExperimentTest {
     private static final long SECOND = StateCluster.SECOND;
 
     /** The measurements at the end of a second. */
-    record Second(int at, double maxStaleness, double meanStaleness, double staleFraction, long bytes) {}
+    record Sample(int second, double maxStaleness, double meanStaleness, double staleFraction, long bytes) {}
 
-    static List<Second> run(int nodes, long bytesPerSecond, long seed, int length) {
+    static List<Sample> run(int nodes, long bytesPerSecond, long seed, int durationSeconds) {
         StateSettings settings = StateCluster.settings(SECOND, bytesPerSecond);
-        return run(new StateCluster(nodes, settings, seed), length);
+        return run(new StateCluster(nodes, settings, seed), durationSeconds);
     }
 
-    static List<Second> run(StateCluster cluster, int length) {
+    static List<Sample> run(StateCluster cluster, int durationSeconds) {
         int nodes = cluster.nodes.length;
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         cluster.runFor(2 * SECOND);
         long[][] writtenAt = new long[nodes][600]; // when each version was written
         int[] versions = new int[nodes];
-        int counted = 0;
+        int processedUpdates = 0;
         Map<Origin, Integer> owners = new HashMap<>();
         for (int i = 0; i < nodes; i++) owners.put(cluster.nodes[i].nodeStateOrigin(), i);
-        List<Second> seconds = new ArrayList<>();
-        for (int second = 0; second < length; second++) {
+        List<Sample> samples = new ArrayList<>();
+        for (int second = 0; second < durationSeconds; second++) {
             int rate = second >= 120 ? 0 : second >= 25 && second < 75 ? 2 : 1;
             long before = cluster.bytes;
             for (int part = 0; part < 10; part++) {
@@ -49,8 +49,8 @@ class ScuttlebuttExperimentTest {
                                 new byte[8]);
                 cluster.runFor(SECOND / 10);
                 // Flow control queues writes, and queued writes to one key are coalesced.
-                for (; counted < cluster.updates.size(); counted++) {
-                    LocalWrite update = cluster.updates.get(counted);
+                for (; processedUpdates < cluster.updates.size(); processedUpdates++) {
+                    LocalWrite update = cluster.updates.get(processedUpdates);
                     int owner = owners.getOrDefault(update.origin(), 0);
                     if (update.version() <= versions[owner]) continue;
                     versions[owner] = (int) update.version();
@@ -62,40 +62,40 @@ class ScuttlebuttExperimentTest {
             int stale = 0;
             for (StateReplica node : cluster.nodes)
                 for (int owner = 0; owner < nodes; owner++) {
-                    int seen = (int) node.store().visibleVersion(cluster.nodes[owner].nodeStateOrigin());
-                    if (seen >= versions[owner]) continue;
-                    double age = (cluster.nowNanos - writtenAt[owner][seen + 1]) / (double) SECOND;
+                    int visibleVersion = (int) node.store().visibleVersion(cluster.nodes[owner].nodeStateOrigin());
+                    if (visibleVersion >= versions[owner]) continue;
+                    double age = (cluster.nowNanos - writtenAt[owner][visibleVersion + 1]) / (double) SECOND;
                     max = Math.max(max, age);
                     sum += age;
                     stale++;
                 }
-            seconds.add(new Second(
+            samples.add(new Sample(
                     second, max, sum / Math.max(1, stale), stale / (double) (nodes * nodes), cluster.bytes - before));
         }
-        return seconds;
+        return samples;
     }
 
     @Test
     void updatesReachEveryNodeInAsManyRoundsAsInThePaper() {
-        List<Second> seconds = run(NODES, 1 << 20, 1, 150);
+        List<Sample> samples = run(NODES, 1 << 20, 1, 150);
         double max = 0;
         double mean = 0;
-        for (Second second : seconds.subList(10, 120)) {
+        for (Sample second : samples.subList(10, 120)) {
             max = Math.max(max, second.maxStaleness());
             mean += second.meanStaleness() / 110;
         }
         assertThat(mean).isLessThan(6);
         assertThat(max).isLessThan(16);
-        assertThat(seconds.getLast().maxStaleness()).isZero();
+        assertThat(samples.getLast().maxStaleness()).isZero();
     }
 
     // Updates arrive some seconds late, and all have arrived soon after the last write.
     @Test
     void writesArriveSlowlyIfTheBudgetIsTooSmall() {
-        List<Second> seconds = run(NODES, 2048, 1, 150);
+        List<Sample> samples = run(NODES, 2048, 1, 150);
         double mean = 0;
-        for (Second second : seconds.subList(10, 120)) mean += second.meanStaleness() / 110;
+        for (Sample second : samples.subList(10, 120)) mean += second.meanStaleness() / 110;
         assertThat(mean).isBetween(1.0, 8.0);
-        assertThat(seconds.getLast().staleFraction()).isZero();
+        assertThat(samples.getLast().staleFraction()).isZero();
     }
 }

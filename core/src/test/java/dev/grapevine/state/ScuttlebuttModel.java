@@ -20,10 +20,10 @@ final class ScuttlebuttModel {
     }
 
     /**
-     * The state at the end of a second: the age of the oldest missing update, the mean over stale pairs, and the share
-     * of such pairs.
+     * The staleness at the end of a second: the age of the oldest missing update, the mean age over stale (reader,
+     * owner) pairs, and the fraction of pairs that are stale.
      */
-    record Second(int at, double maxStaleness, double meanStaleness, double staleFraction) {}
+    record Sample(int second, double maxStaleness, double meanStaleness, double staleFraction) {}
 
     private record Delta(int owner, int version, int rank, int depth) {}
 
@@ -32,7 +32,7 @@ final class ScuttlebuttModel {
     private final int mtu;
     private final Order order;
     private final SplittableRandom random;
-    private final int[][] prefix; // [reader][owner]
+    private final int[][] maxVersions; // highest version received, by [reader][owner]
     private final List<List<Integer>> keyOf = new ArrayList<>(); // per owner, the key of each version
     private final List<List<Integer>> writtenAt = new ArrayList<>();
 
@@ -42,79 +42,79 @@ final class ScuttlebuttModel {
         this.mtu = mtu;
         this.order = order;
         random = new SplittableRandom(seed);
-        prefix = new int[nodes][nodes];
+        maxVersions = new int[nodes][nodes];
         for (int i = 0; i < nodes; i++) {
             keyOf.add(new ArrayList<>());
             writtenAt.add(new ArrayList<>());
         }
     }
 
-    /** Returns the paper's load: one update per second each, two from 25 s to 75 s, none from 120 s on. */
-    List<Second> run(int length) {
-        List<Second> seconds = new ArrayList<>();
-        for (int now = 0; now < length; now++) {
+    /** Runs the paper's workload: one update per second per node, two from 25 s to 75 s, none from 120 s on. */
+    List<Sample> run(int durationSeconds) {
+        List<Sample> samples = new ArrayList<>();
+        for (int now = 0; now < durationSeconds; now++) {
             int rate = now >= 120 ? 0 : now >= 25 && now < 75 ? 2 : 1;
             for (int node = 0; node < nodes; node++)
                 for (int i = 0; i < rate; i++) {
                     keyOf.get(node).add(random.nextInt(keys));
                     writtenAt.get(node).add(now);
-                    prefix[node][node]++;
+                    maxVersions[node][node]++;
                 }
             int[][] before = new int[nodes][];
-            for (int i = 0; i < nodes; i++) before[i] = prefix[i].clone();
+            for (int i = 0; i < nodes; i++) before[i] = maxVersions[i].clone();
             for (int node = 0; node < nodes; node++) {
                 int peer = random.nextInt(nodes - 1);
                 if (peer >= node) peer++;
-                send(before[node], before[peer], prefix[peer]);
-                send(before[peer], before[node], prefix[node]);
+                send(before[node], before[peer], maxVersions[peer]);
+                send(before[peer], before[node], maxVersions[node]);
             }
-            seconds.add(measure(now + 1));
+            samples.add(measure(now + 1));
         }
-        return seconds;
+        return samples;
     }
 
-    private void send(int[] from, int[] known, int[] to) {
+    private void send(int[] from, int[] digest, int[] to) {
         List<Delta> deltas = new ArrayList<>();
         for (int owner = 0; owner < nodes; owner++) {
-            if (from[owner] <= known[owner]) continue;
-            BitSet newer = new BitSet();
+            if (from[owner] <= digest[owner]) continue;
+            BitSet seenKeys = new BitSet();
             List<Integer> versions = new ArrayList<>();
-            for (int version = from[owner]; version > known[owner]; version--) {
+            for (int version = from[owner]; version > digest[owner]; version--) {
                 int key = keyOf.get(owner).get(version - 1);
-                if (newer.get(key)) continue; // overwritten: skipped
-                newer.set(key);
+                if (seenKeys.get(key)) continue; // overwritten: skipped
+                seenKeys.set(key);
                 versions.add(version);
             }
             for (int i = 0; i < versions.size(); i++)
                 deltas.add(new Delta(owner, versions.get(versions.size() - 1 - i), i, versions.size()));
         }
-        Comparator<Delta> first = order == Order.BREADTH
+        Comparator<Delta> priority = order == Order.BREADTH
                 ? Comparator.comparingInt(Delta::rank)
                 : Comparator.comparingInt(Delta::depth).reversed();
-        deltas.sort(first.thenComparingInt(Delta::owner).thenComparingInt(Delta::version));
+        deltas.sort(priority.thenComparingInt(Delta::owner).thenComparingInt(Delta::version));
         for (Delta delta : deltas.subList(0, Math.min(mtu, deltas.size())))
             to[delta.owner()] = Math.max(to[delta.owner()], delta.version());
     }
 
-    private Second measure(int now) {
+    private Sample measure(int now) {
         double max = 0;
         double sum = 0;
         int stale = 0;
-        for (int[] known : prefix)
+        for (int[] digest : maxVersions)
             for (int owner = 0; owner < nodes; owner++) {
-                if (known[owner] >= prefix[owner][owner]) continue;
-                double age = now - writtenAt.get(owner).get(known[owner]);
+                if (digest[owner] >= maxVersions[owner][owner]) continue;
+                double age = now - writtenAt.get(owner).get(digest[owner]);
                 max = Math.max(max, age);
                 sum += age;
                 stale++;
             }
-        return new Second(now, max, sum / Math.max(1, stale), stale / (double) (nodes * nodes));
+        return new Sample(now, max, sum / Math.max(1, stale), stale / (double) (nodes * nodes));
     }
 
-    /** Returns the mean over some seconds of the largest staleness, the mean staleness, and the stale share. */
-    static double[] mean(List<Second> seconds, int from, int to) {
+    /** Returns the averages of max staleness, mean staleness and stale fraction over seconds {@code from..to-1}. */
+    static double[] mean(List<Sample> samples, int from, int to) {
         double[] sums = new double[3];
-        for (Second second : seconds.subList(from, to)) {
+        for (Sample second : samples.subList(from, to)) {
             sums[0] += second.maxStaleness() / (to - from);
             sums[1] += second.meanStaleness() / (to - from);
             sums[2] += second.staleFraction() / (to - from);

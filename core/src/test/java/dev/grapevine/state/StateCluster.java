@@ -34,19 +34,19 @@ final class StateCluster {
     static final long SECOND = 1_000_000_000L;
 
     private sealed interface SimEvent {
-        long at();
+        long atNanos();
 
         long order();
 
-        record Tick(long at, long order, int node, int generation) implements SimEvent {}
+        record Tick(long atNanos, long order, int node, int generation) implements SimEvent {}
 
-        record Delivery(long at, long order, int from, int to, byte[] bytes, boolean stream) implements SimEvent {}
+        record Delivery(long atNanos, long order, int from, int to, byte[] bytes, boolean stream) implements SimEvent {}
 
-        record MembershipUpdate(long at, long order, int node) implements SimEvent {}
+        record MembershipUpdate(long atNanos, long order, int node) implements SimEvent {}
     }
 
     /** A completed replication wait. */
-    record CompletedWait(int node, LocalWrite update, int wanted, ReplicationProgress progress) {}
+    record CompletedWait(int node, LocalWrite update, int requiredMembers, ReplicationProgress progress) {}
 
     final History history = new History();
     final List<CompletedWait> completedWaits = new ArrayList<>();
@@ -55,46 +55,46 @@ final class StateCluster {
     final List<LocalWrite> updates = new ArrayList<>();
     final StateReplica[] nodes;
     final boolean[] up;
-    final int[] group; // nodes of one group reach each other
+    final int[] group; // partition group of each node
     final StateSettings settings;
     final Map<String, StorageRecord>[] disks;
     final long[] storedBytes; // written to each disk so far
     long nowNanos;
     long bytes;
-    long comparedBytes; // the part for comparisons, without entries
+    long reconciliationBytes; // bytes of set reconciliation messages, excluding entries
     long messages;
     double loss;
     double duplicates;
     long minDelayNanos = 200_000;
     long maxDelayNanos = 5_000_000;
-    long membershipNanos = SECOND / 2; // until all nodes know of a change
+    long detectionDelayNanos = SECOND / 2; // maximum delay until a node learns of a membership change
     long[] skewMillis;
-    boolean checking = true;
+    boolean checkInvariants = true;
     boolean freshNames; // each process has a new name
     int datagramBytes = 1200;
-    int joining = -1; // a node that has not reached the cluster yet
+    int joiningNode = -1; // index of a node that has not joined yet, or -1
 
     private final RandomGenerator random;
     private final PriorityQueue<SimEvent> queue =
-            new PriorityQueue<>(Comparator.comparingLong(SimEvent::at).thenComparingLong(SimEvent::order));
+            new PriorityQueue<>(Comparator.comparingLong(SimEvent::atNanos).thenComparingLong(SimEvent::order));
     private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
-    private final Map<Long, Entry> before = new HashMap<>();
-    private final Map<String, Long> newest = new HashMap<>(); // newest published version of each owner's node state
+    private final Map<Long, Entry> overwrittenByCommand = new HashMap<>();
+    private final Map<String, Long> lastPublishedVersions = new HashMap<>(); // newest published version of each owner's node state
     private final NodeContext[] contexts;
     private final long[] tickNanos;
-    private final long[] checked; // what a node had at the last check
+    private final long[] lastCheckedHashes; // hash of each node's state at its last invariant check
     private final int[] generations;
     private final int[][] knownGenerations; // the generations that each node knows
-    private final Map<Long, Long> streamFreeNanos = new HashMap<>();
+    private final Map<Long, Long> lastStreamArrivalNanos = new HashMap<>();
     private long order;
-    private long id;
+    private long lastCommandId;
 
     StateCluster(int size, StateSettings settings, long seed) {
         this(settings, seed, Stream.generate(StateStore::new).limit(size).toList());
     }
 
     /** Creates one node for each store, which the node starts with. */
-    @SuppressWarnings("unchecked") // an array of maps
+    @SuppressWarnings("unchecked") // generic array creation
     StateCluster(StateSettings settings, long seed, List<StateStore> stores) {
         int size = stores.size();
         this.settings = settings;
@@ -106,7 +106,7 @@ final class StateCluster {
         group = new int[size];
         contexts = new NodeContext[size];
         tickNanos = new long[size];
-        checked = new long[size];
+        lastCheckedHashes = new long[size];
         generations = new int[size];
         knownGenerations = new int[size][];
         skewMillis = new long[size];
@@ -114,7 +114,7 @@ final class StateCluster {
         for (int i = 0; i < size; i++) updateMembers(i);
     }
 
-    /** Settings with an exchange in each period and a heartbeat every ten seconds. */
+    /** Returns settings with one anti-entropy exchange per period and a heartbeat every ten seconds. */
     static StateSettings settings(long periodNanos, long bytesPerSecond) {
         return new StateSettings(periodNanos, Math.max(10 * SECOND, periodNanos), bytesPerSecond);
     }
@@ -131,17 +131,17 @@ final class StateCluster {
 
     /** Starts a new process of a node with the contents of {@code store}. */
     void start(int node, StateStore store) {
-        RandomGenerator own = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
+        RandomGenerator nodeRandom = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
         generations[node]++;
         String name = "n" + (100 + node) + (freshNames ? "-" + generations[node] : "");
-        nodes[node] = new StateReplica(name, generations[node], settings, own, store);
+        nodes[node] = new StateReplica(name, generations[node], settings, nodeRandom, store);
         Member self = new Member(name, generations[node], 0, Status.ALIVE, address(node), Tags.NONE, 1, 1);
         contexts[node] = new NodeContext(node, self, MemberSnapshot.EMPTY);
         up[node] = true;
         tickNanos[node] = Long.MAX_VALUE;
     }
 
-    /** Starts a new process of a node with what its earlier ones stored since their first call of this method. */
+    /** Restarts a node from its simulated disk. The first call for a node enables persistence. */
     void restartFromDisk(int node) {
         start(node, new StateStore());
         nodes[node].enablePersistence();
@@ -156,7 +156,7 @@ final class StateCluster {
         membershipChanged();
     }
 
-    /** Restarts a node, by default with an empty store. Membership announces it. */
+    /** Restarts a node with {@code store} and announces the membership change. */
     void restart(int node, StateStore store) {
         start(node, store);
         updateMembers(node);
@@ -174,7 +174,7 @@ final class StateCluster {
 
     void membershipChanged() {
         for (int i = 0; i < nodes.length; i++)
-            queue.add(new SimEvent.MembershipUpdate(nowNanos + random.nextLong(membershipNanos + 1), order++, i));
+            queue.add(new SimEvent.MembershipUpdate(nowNanos + random.nextLong(detectionDelayNanos + 1), order++, i));
     }
 
     private void updateMembers(int node) {
@@ -227,7 +227,7 @@ final class StateCluster {
 
         @Override
         public boolean isJoining() {
-            return joining == node;
+            return joiningNode == node;
         }
 
         @Override
@@ -281,36 +281,36 @@ final class StateCluster {
     }
 
     void write(int node, StateKey key, byte @Nullable [] value, @Nullable VersionVector context) {
-        Entry known = nodes[node].store().get(key);
-        before.put(++id, visible(known, context));
+        Entry current = nodes[node].store().get(key);
+        overwrittenByCommand.put(++lastCommandId, overwrittenSiblings(current, context));
         byte[] contextBytes = context == null ? null : context.bytes();
         submit(
                 node,
                 new StateCommand.Write(key, value, contextBytes, key.namespace().startsWith("l")));
     }
 
-    private static Entry visible(@Nullable Entry known, @Nullable VersionVector context) {
-        if (known == null) return Entry.ABSENT;
-        if (context == null) return known;
+    private static Entry overwrittenSiblings(@Nullable Entry current, @Nullable VersionVector context) {
+        if (current == null) return Entry.ABSENT;
+        if (context == null) return current;
         List<Sibling> replaced = new ArrayList<>();
-        for (Sibling sibling : known.siblings())
+        for (Sibling sibling : current.siblings())
             if (context.covers(sibling.origin(), sibling.version())) replaced.add(sibling);
-        return new Entry(known.context(), replaced);
+        return new Entry(current.context(), replaced);
     }
 
-    void count(int node, String counter, long delta) {
-        id++;
+    void increment(int node, String counter, long delta) {
+        lastCommandId++;
         submit(node, new StateCommand.Increment(counter, delta));
     }
 
-    void await(int node, LocalWrite update, int members) {
-        id++;
+    void awaitReplication(int node, LocalWrite update, int members) {
+        lastCommandId++;
         submit(node, new StateCommand.AwaitReplication(update, members));
     }
 
     private void submit(int node, StateCommand command) {
-        pendingCommands.put(id, command);
-        inject(node, new Input.CommandReceived<>(id, command));
+        pendingCommands.put(lastCommandId, command);
+        inject(node, new Input.CommandReceived<>(lastCommandId, command));
     }
 
     // ---- time ----
@@ -324,14 +324,14 @@ final class StateCluster {
             tickNanos[node] = next;
             queue.add(new SimEvent.Tick(next, order++, node, generations[node]));
         }
-        if (checking) check(node);
+        if (checkInvariants) checkNoResurrection(node);
     }
 
-    private void check(int node) {
+    private void checkNoResurrection(int node) {
         StateStore store = nodes[node].store();
-        long now = Hash.join(store.logs.hash(), store.contentHash());
-        if (now == checked[node]) return;
-        checked[node] = now;
+        long hash = Hash.join(store.logs.hash(), store.contentHash());
+        if (hash == lastCheckedHashes[node]) return;
+        lastCheckedHashes[node] = hash;
         String violation = history.findResurrected(nodes[node].store());
         if (!violation.isEmpty())
             throw new AssertionError("n" + (100 + node) + " at " + nowNanos + ": " + violation + " "
@@ -343,8 +343,8 @@ final class StateCluster {
             case Effect.Send<StateMessage>(Address to, StateMessage message, boolean stream) -> {
                 byte[] encoded = ((Encoded) message).bytes();
                 switch (StateMessage.decode(ByteBuffer.wrap(encoded))) {
-                    case StateMessage.Comparison compared -> comparedBytes += encoded.length;
-                    case StateMessage.Fetch fetch -> comparedBytes += encoded.length;
+                    case StateMessage.Comparison compared -> reconciliationBytes += encoded.length;
+                    case StateMessage.Fetch fetch -> reconciliationBytes += encoded.length;
                     default -> {}
                 }
                 transmit(node, to.port() - 1, encoded, stream);
@@ -358,11 +358,11 @@ final class StateCluster {
             case Effect.Complete<StateMessage>(long commandId, Object result) -> {
                 StateCommand command = pendingCommands.remove(commandId);
                 if (result instanceof ReplicationProgress progress
-                        && command instanceof StateCommand.AwaitReplication await)
-                    checkCompletedWait(node, await, progress);
+                        && command instanceof StateCommand.AwaitReplication awaitCommand)
+                    checkCompletedWait(node, awaitCommand, progress);
                 if (!(result instanceof LocalWrite update)) return;
                 updates.add(update);
-                Entry replaced = before.remove(commandId);
+                Entry replaced = overwrittenByCommand.remove(commandId);
                 if (command instanceof StateCommand.Write write && update.version() > 0)
                     history.recordWrite(update, replaced == null ? Entry.ABSENT : replaced, write.value() == null);
             }
@@ -382,7 +382,7 @@ final class StateCluster {
         }
         published.add(event);
         if (event instanceof StateEvent.NodeStateExpired(String owner, long generation, int keys))
-            newest.remove(node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
+            lastPublishedVersions.remove(node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
         if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) checkOrder(node, changed);
         if (event instanceof StateEvent.ValueLost(LocalWrite delete)) {
             Entry after = nodes[node].store().get(delete.key());
@@ -391,30 +391,30 @@ final class StateCluster {
     }
 
     private void checkOrder(int node, StateEvent.Changed changed) {
-        if (changed.after().equals(Entry.ABSENT)) return; // its owner's process may have ended
+        if (changed.after().equals(Entry.ABSENT)) return; // node state is removed when its owner's process ends
         for (Sibling sibling : changed.after().siblings()) if (sibling.value().id() != null) return;
         String stream = node + "/" + generations[node] + " receives "
                 + changed.after().context().origin(0);
         long version = changed.after().context().version(0);
-        Long before = newest.put(stream, version);
+        Long before = lastPublishedVersions.put(stream, version);
         if (before != null && before >= version)
             throw new AssertionError(stream + " " + version + " after " + before + ": " + changed);
     }
 
-    private void checkCompletedWait(int node, StateCommand.AwaitReplication await, ReplicationProgress progress) {
-        Origin origin = await.key().isShared()
-                ? Origin.writer(await.runId())
-                : new Origin(await.key().owner(), await.runId(), false);
-        LocalWrite update = new LocalWrite(await.key(), origin, await.version());
+    private void checkCompletedWait(int node, StateCommand.AwaitReplication command, ReplicationProgress progress) {
+        Origin origin = command.key().isShared()
+                ? Origin.writer(command.runId())
+                : new Origin(command.key().owner(), command.runId(), false);
+        LocalWrite update = new LocalWrite(command.key(), origin, command.version());
         int replicas = 0;
         for (int i = 0; i < nodes.length; i++)
             if (progress.members().contains(nodes[i].nodeStateOrigin().node())
-                    && (knownGenerations[node][i] != generations[i] // an earlier process had it
-                            || history.has(nodes[i].store(), update))) replicas++;
+                    && (knownGenerations[node][i] != generations[i] // the node restarted, and its previous process had the update
+                            || history.hasUpdate(nodes[i].store(), update))) replicas++;
         if (replicas < progress.replicas())
             throw new AssertionError(
                     update + ": " + progress + " was reported, but only " + replicas + " have it: " + describe(update));
-        completedWaits.add(new CompletedWait(node, update, await.members(), progress));
+        completedWaits.add(new CompletedWait(node, update, command.members(), progress));
     }
 
     private String describe(LocalWrite update) {
@@ -435,9 +435,9 @@ final class StateCluster {
         long delay = minDelayNanos + random.nextLong(maxDelayNanos - minDelayNanos + 1);
         if (stream) {
             long pair = (long) from << 32 | to;
-            long at = Math.max(nowNanos + delay, streamFreeNanos.getOrDefault(pair, 0L) + 1);
-            streamFreeNanos.put(pair, at);
-            queue.add(new SimEvent.Delivery(at, order++, from, to, encoded, true));
+            long atNanos = Math.max(nowNanos + delay, lastStreamArrivalNanos.getOrDefault(pair, 0L) + 1);
+            lastStreamArrivalNanos.put(pair, atNanos);
+            queue.add(new SimEvent.Delivery(atNanos, order++, from, to, encoded, true));
             return;
         }
         if (random.nextDouble() < loss) return;
@@ -478,21 +478,21 @@ final class StateCluster {
 
     private boolean step(long untilNanos) {
         SimEvent next = queue.peek();
-        if (next == null || next.at() > untilNanos) return false;
+        if (next == null || next.atNanos() > untilNanos) return false;
         queue.poll();
-        nowNanos = Math.max(nowNanos, next.at());
+        nowNanos = Math.max(nowNanos, next.atNanos());
         switch (next) {
-            case SimEvent.Tick(long at, long sequence, int node, int generation) -> {
-                if (!up[node] || generation != generations[node] || at != tickNanos[node])
-                    return true; // an earlier wakeup came between
+            case SimEvent.Tick(long atNanos, long sequence, int node, int generation) -> {
+                if (!up[node] || generation != generations[node] || atNanos != tickNanos[node])
+                    return true; // superseded by another tick
                 tickNanos[node] = Long.MAX_VALUE;
                 inject(node, new Input.Tick<>());
             }
-            case SimEvent.Delivery(long at, long sequence, int from, int to, byte[] encoded, boolean stream) -> {
+            case SimEvent.Delivery(long atNanos, long sequence, int from, int to, byte[] encoded, boolean stream) -> {
                 if (!up[to] || group[from] != group[to]) return true;
                 inject(to, new Input.Received<>(address(from), StateMessage.decode(ByteBuffer.wrap(encoded))));
             }
-            case SimEvent.MembershipUpdate(long at, long sequence, int node) -> {
+            case SimEvent.MembershipUpdate(long atNanos, long sequence, int node) -> {
                 if (up[node]) updateMembers(node);
             }
         }

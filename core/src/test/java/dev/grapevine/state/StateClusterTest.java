@@ -60,7 +60,7 @@ class StateClusterTest {
         cluster.runUntilConverged(10 * SECOND);
         cluster.runFor(9 * SECOND);
         long messages = cluster.messages;
-        cluster.await(7, cluster.updates.getLast(), -1);
+        cluster.awaitReplication(7, cluster.updates.getLast(), -1);
         cluster.runFor(SECOND / 20);
         assertThat(cluster.completedWaits).hasSize(1);
         cluster.runFor(SECOND);
@@ -110,7 +110,7 @@ class StateClusterTest {
             if (round == 10) cluster.partition(0, 1);
             if (round == 40) cluster.heal();
             long amount = cluster.random().nextLong(-50, 100);
-            cluster.count(cluster.random().nextInt(5), "visits", amount);
+            cluster.increment(cluster.random().nextInt(5), "visits", amount);
             sum += amount;
             cluster.runFor(INTERVAL / 3);
             if (round % 3 != 0) continue;
@@ -127,7 +127,7 @@ class StateClusterTest {
     }
 
     @Test
-    void aNodeContinuesToWriteAfterAPeerClaimedAMuchHigherVersion() {
+    void aNodeContinuesToWriteAfterAPeerForgedAMuchHigherVersion() {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
         StateKey shared = StateKey.shared("mx", "k");
         for (String value : new String[] {"one", "two"}) {
@@ -138,10 +138,10 @@ class StateClusterTest {
                 for (StateKey key : new StateKey[] {shared, cluster.nodeStateKey(1, "role")})
                     assertThat(replica.store().get(key).latest().value().bytes())
                             .isEqualTo(utf8(value));
-            List<Segment> claims = new ArrayList<>();
+            List<Segment> forgedSegments = new ArrayList<>();
             for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
-                claims.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
-            cluster.inject(0, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(claims, false)));
+                forgedSegments.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
+            cluster.inject(0, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(forgedSegments, false)));
         }
     }
 
@@ -154,8 +154,8 @@ class StateClusterTest {
         int rewritten = 0;
         for (int second = 0; second < 600; second++) {
             long before = cluster.nodes[1].store().visibleVersion(origin);
-            Segment claim = new Segment(origin, 0, before + 1000, 0, 0, List.of());
-            StateMessage message = new StateMessage.Delta(List.of(claim), false);
+            Segment forged = new Segment(origin, 0, before + 1000, 0, 0, List.of());
+            StateMessage message = new StateMessage.Delta(List.of(forged), false);
             cluster.inject(0, new Input.Received<>(StateCluster.address(2), message));
             cluster.runFor(SECOND);
             if (cluster.nodes[1].store().visibleVersion(origin) > before) rewritten++;
@@ -172,17 +172,17 @@ class StateClusterTest {
                     .isEqualTo(utf8("two"));
     }
 
-    /** All updates before it are missing, so digests do not include its version. */
+    /** The updates before the forged one are missing, so digests do not include its version. */
     @Test
     void nodesConvergeAndGoIdleAfterAForgedUpdateOfALiveNode() {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         StateKey key = StateKey.shared("mx", "k");
         cluster.put(1, key, utf8("one"));
         cluster.runFor(10 * SECOND);
         Origin writer = cluster.nodes[1].sharedOrigin();
         for (int node : new int[] {0, 2})
-            cluster.inject(node, written(writer, 1L << 40, StateKey.shared("mx", "false")));
+            cluster.inject(node, deltaWithWrite(writer, 1L << 40, StateKey.shared("mx", "false")));
         cluster.runFor(60 * SECOND);
         assertThat(cluster.isConverged()).isTrue();
         for (StateReplica node : cluster.nodes)
@@ -207,8 +207,8 @@ class StateClusterTest {
         Segment.Item item = new Segment.Item(2, last, cluster.nodes[2].store().get(last));
         cluster.runFor(5 * SECOND);
         cluster.restart(2, new StateStore());
-        Segment claim = new Segment(writer, 0, 2, 0, 0, List.of(item));
-        StateMessage message = new StateMessage.Delta(List.of(claim), false);
+        Segment forged = new Segment(writer, 0, 2, 0, 0, List.of(item));
+        StateMessage message = new StateMessage.Delta(List.of(forged), false);
         cluster.inject(1, new Input.Received<>(StateCluster.address(2), message));
         cluster.runFor(SECOND);
         cluster.heal();
@@ -222,12 +222,12 @@ class StateClusterTest {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
         cluster.partition(0, 0, 1);
         cluster.start(2, new StateStore()); // without a disk, it only knows itself
-        cluster.joining = 2;
+        cluster.joiningNode = 2;
         cluster.put(2, cluster.nodeStateKey(2, "role"), utf8("db"));
-        for (int members = -1; members <= 0; members++) cluster.await(2, cluster.updates.getLast(), members);
+        for (int members = -1; members <= 0; members++) cluster.awaitReplication(2, cluster.updates.getLast(), members);
         cluster.runFor(10 * SECOND);
         assertThat(cluster.completedWaits).isEmpty();
-        cluster.joining = -1;
+        cluster.joiningNode = -1;
         cluster.heal();
         cluster.runFor(20 * SECOND);
         assertThat(cluster.completedWaits)
@@ -235,7 +235,9 @@ class StateClusterTest {
                 .allMatch(wait -> wait.progress().replicas() >= 2);
     }
 
-    /** Messages may be reordered here. A node then requests the earlier update, which takes two more delays. */
+    /**
+     * Messages can be reordered. A node then requests the missing earlier update, which takes two more network delays.
+     */
     @Test
     void aSmallWriteReachesEveryNodeWithinAFewDelays() {
         StateCluster cluster = new StateCluster(50, StateCluster.settings(INTERVAL), 1);
@@ -243,7 +245,7 @@ class StateClusterTest {
             int writer = cluster.random().nextInt(50);
             cluster.put(writer, StateKey.shared(Namespaces.lwwMap("x"), "k"), utf8("value " + round));
             cluster.put(writer, cluster.nodeStateKey(writer, "round"), utf8("value " + round));
-            cluster.count(writer, "visits", 1);
+            cluster.increment(writer, "visits", 1);
             cluster.runFor(3 * cluster.maxDelayNanos);
             assertThat(cluster.isConverged()).as("round %s", round).isTrue();
         }
@@ -256,7 +258,7 @@ class StateClusterTest {
         cluster.maxDelayNanos = SECOND;
         for (int round = 0; round < 60; round++) {
             cluster.put(round % 20, cluster.nodeStateKey(round % 20, "load"), utf8("value " + round));
-            cluster.await(round % 20, cluster.updates.getLast(), -1);
+            cluster.awaitReplication(round % 20, cluster.updates.getLast(), -1);
             cluster.runFor(SECOND);
         }
         assertThat(cluster.completedWaits).hasSizeGreaterThan(50);
@@ -270,7 +272,7 @@ class StateClusterTest {
         cluster.runFor(SECOND);
         for (int node = 0; node < 2; node++) {
             cluster.put(node, cluster.nodeStateKey(node, "role"), utf8("db"));
-            for (int members = -1; members <= 0; members++) cluster.await(node, cluster.updates.getLast(), members);
+            for (int members = -1; members <= 0; members++) cluster.awaitReplication(node, cluster.updates.getLast(), members);
         }
         cluster.runFor(60 * SECOND);
         assertThat(cluster.completedWaits).hasSize(2).allMatch(wait -> wait.node() == 1);
@@ -285,10 +287,10 @@ class StateClusterTest {
         byte[] value = new byte[3_000_000];
         cluster.random().nextBytes(value);
         cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "large"), value);
-        cluster.await(0, cluster.updates.getLast(), -1);
+        cluster.awaitReplication(0, cluster.updates.getLast(), -1);
         cluster.put(0, cluster.nodeStateKey(0, "load"), utf8("1"));
         LocalWrite small = cluster.updates.getLast();
-        cluster.await(0, small, -1);
+        cluster.awaitReplication(0, small, -1);
         cluster.runFor(5 * SECOND);
         assertThat(cluster.completedWaits)
                 .extracting(StateCluster.CompletedWait::update)
@@ -296,7 +298,7 @@ class StateClusterTest {
     }
 
     @Test
-    void aTransferContinuesWhereItStoppedWhenItsSenderDies() {
+    void aTransferResumesFromAnotherNodeWhenItsSenderCrashes() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL, 500_000), 3);
         StateKey key = StateKey.shared(Namespaces.multiValueMap("x"), "large");
         byte[] value = new byte[4_000_000];
@@ -354,7 +356,7 @@ class StateClusterTest {
         cluster.restartFromDisk(0);
         cluster.put(2, key, utf8("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[2].store(), TombstoneCollector.SPARE_ORIGINS);
+        StateStore staleStore = Stores.copy(cluster.nodes[2].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(2, new StateStore());
         cluster.runFor(5 * SECOND);
         cluster.put(1, key, utf8("new"));
@@ -366,7 +368,7 @@ class StateClusterTest {
         cluster.runFor(5 * SECOND);
         cluster.crash(1);
         cluster.restartFromDisk(0);
-        cluster.restart(2, old); // the history checks what it shows
+        cluster.restart(2, staleStore); // the History oracle checks for resurrected values
         assertThat(cluster.runUntilConverged(60 * SECOND)).isGreaterThanOrEqualTo(0);
         assertThat(cluster.nodes[2].store().get(key).siblings()).hasSize(1);
     }
@@ -382,7 +384,7 @@ class StateClusterTest {
         StateMessage message = new StateMessage.Delta(List.of(late), false);
         for (int node = 0; node < 3; node++)
             cluster.inject(node, new Input.Received<>(StateCluster.address((node + 1) % 3), message));
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         cluster.remove(0, key);
         cluster.runFor(60 * SECOND);
         for (StateReplica node : cluster.nodes)
@@ -392,7 +394,7 @@ class StateClusterTest {
             assertThat(node.store().entries()).as("the tombstone is collected").isEmpty();
     }
 
-    /** The key's writer and its deleter are both retired. */
+    /** The processes that wrote and deleted the key have both ended. */
     @ParameterizedTest(name = "all others were replaced meanwhile: {0}")
     @ValueSource(booleans = {false, true})
     void aLongOutageDoesNotResurrectDeletedKeys(boolean replaced) {
@@ -401,7 +403,7 @@ class StateClusterTest {
         cluster.put(0, key, utf8("old"));
         cluster.put(0, StateKey.shared(Namespaces.multiValueMap("x"), "kept"), utf8("kept"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
+        StateStore staleStore = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -415,12 +417,12 @@ class StateClusterTest {
             cluster.restart(node, new StateStore());
             cluster.runFor(5 * SECOND);
         }
-        cluster.restart(3, old);
+        cluster.restart(3, staleStore);
         assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive();
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
     }
 
-    /** The value's writer is retired, and the others have archived its log. */
+    /** The process that wrote the value has ended, and the other nodes have archived its log. */
     @Test
     void aNewNodeThatFirstSyncedWithAStaleOneDropsDeletedKeys() {
         StateCluster cluster = new StateCluster(4, StateCluster.settings(INTERVAL), 1);
@@ -428,7 +430,7 @@ class StateClusterTest {
         StateKey other = StateKey.shared(Namespaces.multiValueMap("x"), "other");
         cluster.put(0, key, utf8("old"));
         cluster.runFor(5 * SECOND);
-        StateStore old = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
+        StateStore staleStore = Stores.copy(cluster.nodes[3].store(), TombstoneCollector.SPARE_ORIGINS);
         cluster.restart(0, new StateStore());
         cluster.restart(3, new StateStore());
         cluster.runFor(5 * SECOND);
@@ -436,36 +438,36 @@ class StateClusterTest {
         cluster.runFor(120 * SECOND);
         cluster.partition(0, 0, 1, 1);
         cluster.restart(2, new StateStore());
-        cluster.restart(3, old);
+        cluster.restart(3, staleStore);
         cluster.runFor(15 * SECOND);
         assertThat(cluster.nodes[2].store().get(key).hasValue()).isTrue();
         cluster.heal();
-        cluster.put(1, other, utf8("new")); // shows the others that they missed a delete
-        assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive(); // the history checks what they show
+        cluster.put(1, other, utf8("new")); // reveals to the stale nodes that they missed a delete
+        assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive(); // the History oracle checks for resurrected values
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
     }
 
-    /** The update before it died with the writer. */
+    /** The preceding update was lost with the writer, so its log has a gap. */
     @Test
     void theLastUpdateOfAnEndedProcessReachesNodesThatArchivedItsLog() {
         StateCluster cluster = new StateCluster(3, StateCluster.settings(INTERVAL), 1);
-        cluster.checking = false;
+        cluster.checkInvariants = false;
         Origin writer = new Origin("gone", 1, true);
         StateKey first = StateKey.shared("mx", "first");
-        for (int node = 0; node < 3; node++) cluster.inject(node, written(writer, 1, first));
+        for (int node = 0; node < 3; node++) cluster.inject(node, deltaWithWrite(writer, 1, first));
         cluster.remove(0, first);
         cluster.runFor(120 * SECOND);
         for (StateReplica node : cluster.nodes)
             assertThat(node.store().logs.isArchived(writer.hash(), 1)).isTrue();
-        cluster.inject(1, written(writer, 3, StateKey.shared("mx", "last")));
+        cluster.inject(1, deltaWithWrite(writer, 3, StateKey.shared("mx", "last")));
         assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive();
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
     }
 
-    private static Input<StateMessage, StateCommand> written(Origin writer, long version, StateKey key) {
+    private static Input<StateMessage, StateCommand> deltaWithWrite(Origin writer, long version, StateKey key) {
         Entry entry = Entry.ofSingleWrite(new Sibling(writer, version, 0, Value.of(utf8("value"))));
-        Segment only = new Segment(writer, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
-        return new Input.Received<>(StateCluster.address(0), new StateMessage.Delta(List.of(only), false));
+        Segment segment = new Segment(writer, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
+        return new Input.Received<>(StateCluster.address(0), new StateMessage.Delta(List.of(segment), false));
     }
 
     @Test
@@ -497,9 +499,9 @@ class StateClusterTest {
         assertThat(cluster.published)
                 .filteredOn(event -> event instanceof StateEvent.Changed)
                 .hasSize(3)
-                .allMatch(event -> event instanceof StateEvent.Changed gone
-                        && gone.key().equals(last)
-                        && !gone.after().hasValue());
+                .allMatch(event -> event instanceof StateEvent.Changed changed
+                        && changed.key().equals(last)
+                        && !changed.after().hasValue());
         cluster.restart(0, new StateStore()); // with an empty disk
         cluster.runFor(60 * SECOND);
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isZero();
@@ -523,10 +525,10 @@ class StateClusterTest {
             StateCluster cluster = Chaos.run(5, seed, 60);
             cluster.runFor(60 * SECOND);
             for (StateReplica node : cluster.nodes)
-                for (Map.Entry<StateKey, Entry> keyed : node.store().entries().entrySet())
-                    assertThat(keyed.getValue().isTombstone()
-                                    && node.store().hasSeen(keyed.getValue().context()))
-                            .as("seed %d: %s of %s", seed, keyed, node.nodeState)
+                for (Map.Entry<StateKey, Entry> entry : node.store().entries().entrySet())
+                    assertThat(entry.getValue().isTombstone()
+                                    && node.store().hasSeen(entry.getValue().context()))
+                            .as("seed %d: %s of %s", seed, entry, node.nodeState)
                             .isFalse();
         }
     }

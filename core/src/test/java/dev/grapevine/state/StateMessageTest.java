@@ -76,11 +76,11 @@ class StateMessageTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void aMessageThatWasReadIsWrittenWithTheSameBytes(StateMessage message) {
+    void aDecodedMessageReencodesToTheSameBytes(StateMessage message) {
         byte[] bytes = StateMessage.Encoded.of(message).bytes();
-        StateMessage read = StateMessage.decode(ByteBuffer.wrap(bytes));
-        assertThat(read.getClass()).isEqualTo(message.getClass());
-        assertThat(StateMessage.Encoded.of(read).bytes()).isEqualTo(bytes);
+        StateMessage decoded = StateMessage.decode(ByteBuffer.wrap(bytes));
+        assertThat(decoded.getClass()).isEqualTo(message.getClass());
+        assertThat(StateMessage.Encoded.of(decoded).bytes()).isEqualTo(bytes);
     }
 
     @ParameterizedTest
@@ -96,8 +96,8 @@ class StateMessageTest {
                 bad[random.nextInt(bad.length)] = (byte) (random.nextInt(4) == 0 ? 0xFF : random.nextInt(256));
             int length = random.nextInt(3) == 0 ? random.nextInt(bad.length + 1) : bad.length;
             try {
-                StateMessage read = StateMessage.decode(ByteBuffer.wrap(bad, 0, length));
-                assertThat(StateMessage.Encoded.of(read).bytes().length).isLessThanOrEqualTo(4 * length + 64);
+                StateMessage decoded = StateMessage.decode(ByteBuffer.wrap(bad, 0, length));
+                assertThat(StateMessage.Encoded.of(decoded).bytes().length).isLessThanOrEqualTo(4 * length + 64);
             } catch (MalformedPacketException e) {
                 rejected++;
             }
@@ -107,7 +107,7 @@ class StateMessageTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void isTruncatedAtEveryPrefix(StateMessage message) {
+    void everyProperPrefixIsMalformed(StateMessage message) {
         byte[] good = StateMessage.Encoded.of(message).bytes();
         for (int length = 0; length < good.length; length++) {
             ByteBuffer prefix = ByteBuffer.wrap(good, 0, length);

@@ -16,13 +16,13 @@ public final class CodedSymbols {
 
     final int from;
     final long[] sums;
-    final int[] checks;
+    final int[] checksums;
     final int[] counts;
 
     CodedSymbols(int from, int size) {
         this.from = from;
         this.sums = new long[size];
-        this.checks = new int[size];
+        this.checksums = new int[size];
         this.counts = new int[size];
     }
 
@@ -30,27 +30,27 @@ public final class CodedSymbols {
         return sums.length;
     }
 
-    /** Adds an id to symbol {@code at}, or removes it if {@code by} is -1. */
-    void add(int index, long id, int check, int sign) {
+    /** Adds an id to symbol {@code index}, or removes it if {@code sign} is -1. */
+    void add(int index, long id, int checksum, int sign) {
         sums[index - from] ^= id;
-        checks[index - from] ^= check;
+        checksums[index - from] ^= checksum;
         counts[index - from] += sign;
     }
 
-    /** Adds those symbols of another set that lie in this range, or subtracts them if {@code by} is -1. */
+    /** Adds those symbols of another set that lie in this range, or subtracts them if {@code sign} is -1. */
     void add(CodedSymbols others, int sign) {
         int end = Math.min(from + size(), others.from + others.size());
         for (int index = Math.max(from, others.from); index < end; index++) {
             int i = index - others.from;
-            add(index, others.sums[i], others.checks[i], sign * others.counts[i]);
+            add(index, others.sums[i], others.checksums[i], sign * others.counts[i]);
         }
     }
 
     /** Returns a copy of the symbols {@code first..first+count-1}; those outside this range are empty. */
-    CodedSymbols part(int first, int count) {
-        CodedSymbols part = new CodedSymbols(first, count);
-        part.add(this, 1);
-        return part;
+    CodedSymbols copyRange(int first, int count) {
+        CodedSymbols copy = new CodedSymbols(first, count);
+        copy.add(this, 1);
+        return copy;
     }
 
     /**
@@ -63,7 +63,7 @@ public final class CodedSymbols {
         CodedSymbols visited = f.isReading() ? new CodedSymbols(first, size) : this;
         for (int i = 0; i < size; i++) {
             visited.sums[i] = f.u48(visited.sums[i]);
-            visited.checks[i] = f.i32(visited.checks[i]);
+            visited.checksums[i] = f.i32(visited.checksums[i]);
             int expected = (int) (setSize / (1 + (first + i) / 2.0));
             long deviation = f.signed(visited.counts[i] - expected);
             f.check(deviation >= -expected && deviation <= setSize - expected);

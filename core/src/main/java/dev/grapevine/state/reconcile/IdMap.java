@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param <V> type of the values
  */
 public final class IdMap<V> {
-    private final Map<Long, V> values = new HashMap<>(); // its order never matters
+    private final Map<Long, V> values = new HashMap<>(); // iteration order never affects results
     private final SetSummary summary = new SetSummary();
 
     /** Returns a digest that is equal for equal sets. */
@@ -31,21 +31,21 @@ public final class IdMap<V> {
 
     /** Adds an id, or replaces its value. */
     public void put(long id, V value) {
-        if (values.put(id, value) == null) summary.toggle(id, 1);
+        if (values.put(id, value) == null) summary.update(id, 1);
     }
 
-    /** Removes an id if it is here. */
+    /** Removes an id if present. */
     public void remove(long id) {
-        if (values.remove(id) != null) summary.toggle(id, -1);
+        if (values.remove(id) != null) summary.update(id, -1);
     }
 
-    /** Returns the listed ids that are not here. */
-    public long[] unknown(long[] listed) {
+    /** Returns the ids in {@code listed} that this set lacks. */
+    public long[] remoteOnly(long[] listed) {
         return Arrays.stream(listed).filter(id -> !values.containsKey(id)).toArray();
     }
 
-    /** Returns the ids here that are not listed. */
-    public long[] others(long[] listed) {
+    /** Returns the ids of this set that {@code listed} lacks. */
+    public long[] localOnly(long[] listed) {
         long[] sorted = listed.clone();
         Arrays.sort(sorted);
         return Arrays.stream(toArray())

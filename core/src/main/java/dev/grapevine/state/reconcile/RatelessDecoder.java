@@ -16,25 +16,25 @@ import java.util.List;
  */
 final class RatelessDecoder {
     private CodedSymbols residual =
-            new CodedSymbols(0, 64); // of the difference, minus the ids found; has spare capacity
+            new CodedSymbols(0, 64); // remote minus local symbols, minus the decoded ids; has spare capacity
     private int received;
-    private final List<Found> found = new ArrayList<>();
-    private final Deque<Integer> pure = new ArrayDeque<>(); // symbols that may have one id
+    private final List<DecodedId> decoded = new ArrayList<>();
+    private final Deque<Integer> pureCandidates = new ArrayDeque<>(); // indexes of symbols that may be pure (hold exactly one id)
     private boolean corrupt;
 
-    /** An id with the next symbol that contains it. */
-    private static final class Found {
+    /** A decoded id, with the index of the next symbol that contains it. */
+    private static final class DecodedId {
         final long id;
-        final int side; // 1: the peer's, -1: ours
-        final int check;
-        long random;
-        int next;
+        final int sign; // 1: only the peer has it, -1: only this node
+        final int checksum;
+        long randomState;
+        int nextIndex;
 
-        Found(long id, int side, long hash) {
+        DecodedId(long id, int sign, long hash) {
             this.id = id;
-            this.side = side;
-            check = RatelessEncoder.check(hash);
-            random = hash;
+            this.sign = sign;
+            checksum = RatelessEncoder.checksum(hash);
+            randomState = hash;
         }
     }
 
@@ -45,7 +45,7 @@ final class RatelessDecoder {
 
     /** Returns whether the whole difference is known. */
     boolean isComplete() {
-        return received > 0 && !corrupt && residual.sums[0] == 0 && residual.checks[0] == 0 && residual.counts[0] == 0;
+        return received > 0 && !corrupt && residual.sums[0] == 0 && residual.checksums[0] == 0 && residual.counts[0] == 0;
     }
 
     /**
@@ -65,57 +65,57 @@ final class RatelessDecoder {
             throw new IllegalArgumentException("symbols must start at " + received + ": " + remote.from);
         int start = received;
         received += remote.size();
-        if (received > residual.size()) residual = residual.part(0, Math.max(received, residual.size() * 3 / 2));
+        if (received > residual.size()) residual = residual.copyRange(0, Math.max(received, residual.size() * 3 / 2));
         residual.add(remote, 1);
         residual.add(local, -1);
-        for (Found item : found) subtract(item);
-        for (int i = start; i < received; i++) if (mayBePure(i)) pure.push(i);
+        for (DecodedId decodedId : decoded) subtract(decodedId);
+        for (int i = start; i < received; i++) if (mayBePure(i)) pureCandidates.push(i);
         peel();
     }
 
     private void peel() {
-        while (!pure.isEmpty() && !corrupt) {
-            int at = pure.pop();
-            if (!mayBePure(at)) continue; // emptied meanwhile
-            long hash = RatelessEncoder.hash(residual.sums[at]);
-            if (residual.checks[at] != RatelessEncoder.check(hash) || !RatelessEncoder.contains(hash, at)) continue;
-            corrupt = found.size() >= received;
+        while (!pureCandidates.isEmpty() && !corrupt) {
+            int index = pureCandidates.pop();
+            if (!mayBePure(index)) continue; // changed since it was queued
+            long hash = RatelessEncoder.hash(residual.sums[index]);
+            if (residual.checksums[index] != RatelessEncoder.checksum(hash) || !RatelessEncoder.contains(hash, index)) continue;
+            corrupt = decoded.size() >= received;
             if (corrupt) return;
-            Found item = new Found(residual.sums[at], residual.counts[at], hash);
-            found.add(item);
-            subtract(item);
+            DecodedId decodedId = new DecodedId(residual.sums[index], residual.counts[index], hash);
+            decoded.add(decodedId);
+            subtract(decodedId);
         }
     }
 
-    private boolean mayBePure(int at) {
-        return residual.counts[at] == 1 || residual.counts[at] == -1;
+    private boolean mayBePure(int index) {
+        return residual.counts[index] == 1 || residual.counts[index] == -1;
     }
 
     /** Removes a found id from the received symbols that still contain it. */
-    private void subtract(Found item) {
-        while (item.next < received) {
-            int index = item.next;
-            residual.add(index, item.id, item.check, -item.side);
-            if (mayBePure(index)) pure.push(index);
-            item.random = RatelessEncoder.nextRandom(item.random);
-            item.next = RatelessEncoder.nextIndex(index, item.random);
+    private void subtract(DecodedId decodedId) {
+        while (decodedId.nextIndex < received) {
+            int index = decodedId.nextIndex;
+            residual.add(index, decodedId.id, decodedId.checksum, -decodedId.sign);
+            if (mayBePure(index)) pureCandidates.push(index);
+            decodedId.randomState = RatelessEncoder.nextRandom(decodedId.randomState);
+            decodedId.nextIndex = RatelessEncoder.nextIndex(index, decodedId.randomState);
         }
     }
 
     /** Returns the ids found so far that only the peer has. */
     long[] remoteOnly() {
-        return found(1);
+        return decodedIds(1);
     }
 
     /** Returns the ids found so far that only this node has. */
     long[] localOnly() {
-        return found(-1);
+        return decodedIds(-1);
     }
 
-    private long[] found(int side) {
-        return found.stream()
-                .filter(item -> item.side == side)
-                .mapToLong(item -> item.id)
+    private long[] decodedIds(int sign) {
+        return decoded.stream()
+                .filter(decodedId -> decodedId.sign == sign)
+                .mapToLong(decodedId -> decodedId.id)
                 .toArray();
     }
 }

@@ -3,30 +3,31 @@ package dev.grapevine.state.reconcile;
 import dev.grapevine.wire.Hash;
 
 /**
- * Produces the coded symbols of a set, as an endless sequence. Symbol i contains an id with probability 1 / (1 + i/2).
- * Only the id's hash decides this, so the symbols of two sets can be subtracted. A peer can decode a difference of d
- * ids from the first 1.35·d to 1.75·d symbols, for any d.
+ * The encoder of a rateless IBLT (invertible Bloom lookup table; Yang, Gilad, Alizadeh: Practical Rateless Set
+ * Reconciliation, SIGCOMM 2024). Produces an unbounded sequence of coded symbols for a set of ids. Symbol i contains an
+ * id with probability 1 / (1 + i/2). This depends only on the id's hash, so the symbols of two sets can be subtracted.
+ * A peer can decode a difference of d ids from the first 1.35·d to 1.75·d symbols, for any d.
  *
- * <p>An encoder takes 16 bytes per id besides the ids. The next symbols cost one check per id, and O(log) steps for
- * each id that they contain. Not thread-safe.
+ * <p>An encoder takes 16 bytes per id besides the ids. A batch of symbols costs one comparison per id, and a
+ * logarithmic number of steps for each id that it contains. Not thread-safe.
  */
 final class RatelessEncoder {
     private final long[] ids;
-    private final int[] checks;
-    private final long[] random;
-    private final int[] next;
+    private final int[] checksums;
+    private final long[] randomStates;
+    private final int[] nextIndexes;
     private int produced;
 
     /** Creates an encoder. {@code ids} is not copied and must not change while it is in use. */
     RatelessEncoder(long[] ids) {
         this.ids = ids;
-        this.checks = new int[ids.length];
-        this.random = new long[ids.length];
-        this.next = new int[ids.length]; // every id is in symbol 0
+        this.checksums = new int[ids.length];
+        this.randomStates = new long[ids.length];
+        this.nextIndexes = new int[ids.length]; // every id is in symbol 0
         for (int i = 0; i < ids.length; i++) {
             long hash = hash(ids[i]);
-            random[i] = hash;
-            checks[i] = check(hash);
+            randomStates[i] = hash;
+            checksums[i] = checksum(hash);
         }
     }
 
@@ -36,11 +37,11 @@ final class RatelessEncoder {
     }
 
     /** Returns the checksum of an id with that hash. */
-    static int check(long hash) {
+    static int checksum(long hash) {
         return (int) (hash >>> 32) ^ (int) (hash * 0x9E37_79B9);
     }
 
-    /** Returns an id's next random number after {@code random}. */
+    /** Advances the pseudo-random generator of an id, which is seeded with its hash. */
     static long nextRandom(long random) {
         return random * 0xDA94_2042_E4DD_58B5L + 0x9E37_79B9_7F4A_7C15L;
     }
@@ -50,10 +51,10 @@ final class RatelessEncoder {
      * 2) / ((j + 1)(j + 2)). This method solves that for j with a random number in (0, 1].
      */
     static int nextIndex(int index, long random) {
-        double chance = ((random >>> 11) + 1) * 0x1p-53;
-        double skip = Math.ceil((index + 1.5) * (1 / Math.sqrt(chance) - 1));
-        double after = index + Math.max(1, skip);
-        return after < Integer.MAX_VALUE ? (int) after : Integer.MAX_VALUE;
+        double uniform = ((random >>> 11) + 1) * 0x1p-53;
+        double skip = Math.ceil((index + 1.5) * (1 / Math.sqrt(uniform) - 1));
+        double nextIndex = index + Math.max(1, skip);
+        return nextIndex < Integer.MAX_VALUE ? (int) nextIndex : Integer.MAX_VALUE;
     }
 
     /** Returns the number of ids in the set. */
@@ -71,18 +72,18 @@ final class RatelessEncoder {
         CodedSymbols symbols = new CodedSymbols(produced, count);
         int end = Math.addExact(produced, count);
         for (int i = 0; i < ids.length; i++) {
-            int index = next[i];
+            int index = nextIndexes[i];
             if (index >= end) continue;
-            long number = random[i];
+            long randomState = randomStates[i];
             long id = ids[i];
-            int check = checks[i];
+            int checksum = checksums[i];
             do {
-                symbols.add(index, id, check, 1);
-                number = nextRandom(number);
-                index = nextIndex(index, number);
+                symbols.add(index, id, checksum, 1);
+                randomState = nextRandom(randomState);
+                index = nextIndex(index, randomState);
             } while (index < end);
-            next[i] = index;
-            random[i] = number;
+            nextIndexes[i] = index;
+            randomStates[i] = randomState;
         }
         produced = end;
         return symbols;
@@ -90,12 +91,12 @@ final class RatelessEncoder {
 
     /** Returns whether symbol {@code index} contains an id with that hash. */
     static boolean contains(long hash, int index) {
-        int at = 0;
+        int current = 0;
         long random = hash;
-        while (at < index) {
+        while (current < index) {
             random = nextRandom(random);
-            at = nextIndex(at, random);
+            current = nextIndex(current, random);
         }
-        return at == index;
+        return current == index;
     }
 }

@@ -15,14 +15,14 @@ public sealed interface ReconcileMessage extends Encodable {
     /** Maximum number of coded symbols in one message. */
     int MAX_SYMBOLS = 8_000;
 
-    /** Returns the initiator's exchange number, {@code 0..255}, which distinguishes late responses. */
+    /** Returns the initiator's exchange number, {@code 0..255}, used to discard responses to earlier exchanges. */
     int exchange();
 
     /**
-     * The initiator describes its set and asks for the difference.
+     * Starts an exchange with a summary of the initiator's set.
      *
-     * @param digest lower 40 bits
-     * @param votes see {@link SetSummary}
+     * @param digest the lower 40 bits of the set's digest
+     * @param votes the counters of the difference estimator; see {@link SetSummary}
      */
     record Compare(int exchange, int size, long digest, byte[] votes) implements ReconcileMessage {}
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Reconciler {
     /** An action for the owner after an input. */
     public sealed interface Effect {
-        /** Send this, in order per peer, and over TCP if it is larger than a datagram. */
+        /** Sends a message, in order per peer, and over TCP if it is larger than a datagram. */
         record Send(Address to, ReconcileMessage message) implements Effect {}
 
         /** A peer started an exchange. */
@@ -59,8 +59,8 @@ public final class Reconciler {
     /** Maximum number of coded symbols of one exchange: enough for a million differences. */
     static final int MAX_SYMBOLS = 1_500_000;
 
-    private static final int MAX_LARGE = 2; // exchanges for which a responder holds a copy of its ids; others wait
-    private static final int MAX_INCOMING = 64; // each takes some 3 KB
+    private static final int MAX_ENCODERS = 2; // concurrent exchanges with their own encoder, which copies all ids; others get BUSY
+    private static final int MAX_INCOMING = 64; // each takes about 3 KB
     private static final int MAX_ATTEMPTS = 3;
     private static final long[] NONE = {};
 
@@ -82,7 +82,7 @@ public final class Reconciler {
             this.peer = peer;
             this.number = number;
             this.summary = summary;
-            request = summary.describe(number);
+            request = summary.toCompareMessage(number);
         }
     }
 
@@ -90,7 +90,7 @@ public final class Reconciler {
     private static final class IncomingExchange {
         final int number;
         final SetSummary summary;
-        long usedNanos;
+        long lastUsedNanos;
 
         @Nullable
         RatelessEncoder encoder; // if the cached symbols are too few
@@ -105,7 +105,7 @@ public final class Reconciler {
     private final long timeoutNanos;
     private final LinkedHashMap<Address, IncomingExchange> incoming = new LinkedHashMap<>(); // oldest first
     private @Nullable OutgoingExchange outgoing;
-    private int lastNumber;
+    private int lastExchangeNumber;
 
     /**
      * Creates a reconciler.
@@ -116,7 +116,7 @@ public final class Reconciler {
     public Reconciler(IdMap<?> ids, long timeoutNanos, RandomGenerator random) {
         this.ids = ids;
         this.timeoutNanos = timeoutNanos;
-        lastNumber = random.nextInt(256);
+        lastExchangeNumber = random.nextInt(256);
     }
 
     // ---- the initiator ----
@@ -124,9 +124,9 @@ public final class Reconciler {
     /** Starts an exchange with a peer, unless one is running. */
     public List<Effect> start(Address peer, long nowNanos) {
         if (outgoing != null) return List.of();
-        lastNumber = lastNumber + 1 & 0xFF;
+        lastExchangeNumber = lastExchangeNumber + 1 & 0xFF;
         OutgoingExchange exchange =
-                new OutgoingExchange(peer, lastNumber, ids.summary().copy());
+                new OutgoingExchange(peer, lastExchangeNumber, ids.summary().copy());
         outgoing = exchange;
         return request(exchange, exchange.request, nowNanos);
     }
@@ -168,7 +168,7 @@ public final class Reconciler {
     private List<Effect> onSymbols(OutgoingExchange exchange, CodedSymbols remote, long nowNanos) {
         RatelessDecoder decoder = exchange.decoder;
         int received = decoder.received() + remote.size();
-        if (remote.from != decoder.received() || remote.size() == 0) return List.of(); // late
+        if (remote.from != decoder.received() || remote.size() == 0) return List.of(); // stale response
         if (exchange.localEncoder == null && received > SetSummary.CACHED_SYMBOLS) {
             if (remote.from > 0) return List.of(); // not requested
             exchange.localEncoder = new RatelessEncoder(ids.toArray());
@@ -177,7 +177,7 @@ public final class Reconciler {
         decoder.add(
                 remote,
                 localEncoder == null
-                        ? exchange.summary.symbols().part(remote.from, remote.size())
+                        ? exchange.summary.symbols().copyRange(remote.from, remote.size())
                         : localEncoder.next(remote.size()));
         if (decoder.isComplete()) return end(exchange, Method.SYMBOLS, decoder.remoteOnly(), decoder.localOnly());
         int batchSize =
@@ -195,16 +195,17 @@ public final class Reconciler {
         int number = remote.exchange();
         incoming.remove(from);
         SetSummary local = ids.summary();
-        int differences = local.differences(remote);
-        int fewer = Math.min(local.size(), remote.size());
-        // The factor prevents needless lists if the estimate is too high.
-        boolean lists = fewer <= ReconcileMessage.MAX_IDS && fewer < 1.4 * differences;
+        int differences = local.estimateDifferences(remote);
+        int smallerSize = Math.min(local.size(), remote.size());
+        // The factor 1.4 avoids sending a list when the estimate is too high.
+        boolean listIsCheaper = smallerSize <= ReconcileMessage.MAX_IDS && smallerSize < 1.4 * differences;
         if (differences == 0) return new StatusReply(number, Status.SAME);
-        if (lists)
-            return fewer < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
+        if (listIsCheaper)
+            return smallerSize < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
         while (incoming.size() >= MAX_INCOMING) incoming.pollFirstEntry();
         incoming.put(from, new IncomingExchange(number, local.copy()));
-        // Enough in most cases (Yang et al., SIGCOMM 2024: 1.35 each for very many, 1.75 for few).
+        // Usually enough: 1.35 symbols per difference for large differences, 1.75 for small ones (Yang et al., SIGCOMM
+        // 2024).
         double symbols = differences == 1 ? 1 : 1.3 * differences + 1.5 * Math.sqrt(differences);
         return symbols(from, number, 0, (int) Math.min(symbols, ReconcileMessage.MAX_SYMBOLS), nowNanos);
     }
@@ -215,10 +216,10 @@ public final class Reconciler {
         if (exchange.encoder == null) {
             SetSummary summary = exchange.summary;
             if (from + count <= SetSummary.CACHED_SYMBOLS)
-                return new Symbols(number, summary.size(), summary.symbols().part(from, count));
-            if (from == 0 && hasRoom(nowNanos)) exchange.encoder = new RatelessEncoder(ids.toArray());
+                return new Symbols(number, summary.size(), summary.symbols().copyRange(from, count));
+            if (from == 0 && canAddEncoder(nowNanos)) exchange.encoder = new RatelessEncoder(ids.toArray());
         }
-        exchange.usedNanos = nowNanos;
+        exchange.lastUsedNanos = nowNanos;
         RatelessEncoder encoder = exchange.encoder;
         if (encoder != null && encoder.produced() == from)
             return new Symbols(number, encoder.size(), encoder.next(count));
@@ -226,13 +227,13 @@ public final class Reconciler {
         return new StatusReply(number, Status.BUSY);
     }
 
-    private boolean hasRoom(long nowNanos) {
+    private boolean canAddEncoder(long nowNanos) {
         incoming.values()
-                .removeIf(exchange -> exchange.encoder != null && nowNanos - exchange.usedNanos > 2 * timeoutNanos);
+                .removeIf(exchange -> exchange.encoder != null && nowNanos - exchange.lastUsedNanos > 2 * timeoutNanos);
         return incoming.values().stream()
                         .filter(exchange -> exchange.encoder != null)
                         .count()
-                < MAX_LARGE;
+                < MAX_ENCODERS;
     }
 
     // ---- messages ----
@@ -245,10 +246,10 @@ public final class Reconciler {
         if (message instanceof Want want)
             return List.of(new Effect.Send(from, symbols(from, number, want.from(), want.count(), nowNanos)));
         OutgoingExchange exchange = outgoing;
-        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return List.of(); // late
+        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return List.of(); // stale response
         if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.symbols(), nowNanos);
         if (message instanceof Listing listing)
-            return end(exchange, Method.LISTING, ids.unknown(listing.ids()), ids.others(listing.ids()));
+            return end(exchange, Method.LISTING, ids.remoteOnly(listing.ids()), ids.localOnly(listing.ids()));
         Method method = switch (((StatusReply) message).status()) {
             case SAME -> Method.SAME;
             case FEW -> Method.FEW;

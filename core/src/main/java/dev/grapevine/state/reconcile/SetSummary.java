@@ -6,7 +6,7 @@ import dev.grapevine.wire.Hash;
  * An incrementally maintained summary of a set of ids: its size, a digest, its first {@link #CACHED_SYMBOLS} coded
  * symbols, and a tug-of-war sketch that estimates the size of a difference.
  *
- * <p>Each id adds ±1 to each vote of the sketch, depending on its hash. If two sets differ in d ids, their votes differ
+ * <p>Each id adds ±1 to each counter (vote) of the sketch, depending on its hash. If two sets differ in d ids, their votes differ
  * by a sum of d random signs, whose square is d on average (Alon, Matias, Szegedy, STOC 1996). Only the low byte of a
  * vote is sent, so differences above about 2,000 are only known to be large.
  */
@@ -28,21 +28,21 @@ final class SetSummary {
         SetSummary copy = new SetSummary();
         copy.digest = digest;
         System.arraycopy(votes, 0, copy.votes, 0, VOTES);
-        copy.symbols = symbols.part(0, CACHED_SYMBOLS);
+        copy.symbols = symbols.copyRange(0, CACHED_SYMBOLS);
         return copy;
     }
 
-    /** Adds an id ({@code by} is 1) or removes it (-1). */
-    void toggle(long id, int sign) {
+    /** Adds an id if {@code sign} is 1, or removes it if -1. */
+    void update(long id, int sign) {
         if (symbols == NONE) symbols = new CodedSymbols(0, CACHED_SYMBOLS);
         long hash = RatelessEncoder.hash(id);
         digest += sign * hash;
         long signs = Hash.mix(hash);
         for (int i = 0; i < VOTES; i++) votes[i] += (signs >>> i & 1) == 0 ? sign : -sign;
-        int check = RatelessEncoder.check(hash);
+        int checksum = RatelessEncoder.checksum(hash);
         long random = hash;
-        for (int at = 0; at < CACHED_SYMBOLS; at = RatelessEncoder.nextIndex(at, random)) {
-            symbols.add(at, id, check, sign);
+        for (int index = 0; index < CACHED_SYMBOLS; index = RatelessEncoder.nextIndex(index, random)) {
+            symbols.add(index, id, checksum, sign);
             random = RatelessEncoder.nextRandom(random);
         }
     }
@@ -60,14 +60,14 @@ final class SetSummary {
         return symbols;
     }
 
-    ReconcileMessage.Compare describe(int exchange) {
-        byte[] lowest = new byte[VOTES];
-        for (int i = 0; i < VOTES; i++) lowest[i] = (byte) votes[i];
-        return new ReconcileMessage.Compare(exchange, size(), digest & DIGEST_MASK, lowest);
+    ReconcileMessage.Compare toCompareMessage(int exchange) {
+        byte[] lowBytes = new byte[VOTES];
+        for (int i = 0; i < VOTES; i++) lowBytes[i] = (byte) votes[i];
+        return new ReconcileMessage.Compare(exchange, size(), digest & DIGEST_MASK, lowBytes);
     }
 
     /** Estimates how many ids differ between the two sets; 0 if they are equal. */
-    int differences(ReconcileMessage.Compare remote) {
+    int estimateDifferences(ReconcileMessage.Compare remote) {
         int squares = 0;
         for (int i = 0; i < VOTES; i++) {
             int difference = (byte) (votes[i] - remote.votes()[i]);

@@ -49,8 +49,8 @@ class IdMapTest {
         for (long id : ids) churned.remove(~id);
         assertThat(churned.digest()).isEqualTo(direct.digest());
         assertThat(churned.summary().symbols().sums).isEqualTo(direct.summary().symbols().sums);
-        assertThat(churned.summary().describe(1).votes())
-                .isEqualTo(direct.summary().describe(1).votes());
+        assertThat(churned.summary().toCompareMessage(1).votes())
+                .isEqualTo(direct.summary().toCompareMessage(1).votes());
         direct.remove(ids[7]);
         assertThat(churned.digest()).isNotEqualTo(direct.digest());
     }
@@ -63,7 +63,7 @@ class IdMapTest {
         CodedSymbols cached = IdSets.of(ids).summary().symbols();
         CodedSymbols encoded = new RatelessEncoder(ids).next(SetSummary.CACHED_SYMBOLS);
         assertThat(cached.sums).isEqualTo(encoded.sums);
-        assertThat(cached.checks).isEqualTo(encoded.checks);
+        assertThat(cached.checksums).isEqualTo(encoded.checksums);
         assertThat(cached.counts).isEqualTo(encoded.counts);
     }
 }

@@ -82,7 +82,7 @@ class RatelessTest {
         assertThat(bytes.remaining()).isLessThan(20 * 15); // the counts take a byte or two each, although above 128
         CodedSymbols read = symbols.visitFields(Fields.reader(bytes.duplicate()), 3, 20, 5000);
         assertThat(read.sums).isEqualTo(symbols.sums);
-        assertThat(read.checks).isEqualTo(symbols.checks);
+        assertThat(read.checksums).isEqualTo(symbols.checksums);
         assertThat(read.counts).isEqualTo(symbols.counts);
         for (int length = 0; length < bytes.limit(); length++) {
             ByteBuffer prefix = bytes.duplicate().position(0).limit(length);
@@ -102,8 +102,8 @@ class RatelessTest {
             CodedSymbols symbols = new CodedSymbols(decoder.received(), 20);
             for (int i = 0; i < 20; i++) {
                 symbols.sums[i] = random.nextLong() >>> 16;
-                symbols.checks[i] = random.nextBoolean()
-                        ? RatelessEncoder.check(RatelessEncoder.hash(symbols.sums[i]))
+                symbols.checksums[i] = random.nextBoolean()
+                        ? RatelessEncoder.checksum(RatelessEncoder.hash(symbols.sums[i]))
                         : random.nextInt();
                 symbols.counts[i] = random.nextInt(3);
             }

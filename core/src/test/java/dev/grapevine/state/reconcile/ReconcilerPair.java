@@ -87,8 +87,8 @@ final class ReconcilerPair {
                     results.add(ended);
                     long[] localIds = sets.get(0).toArray();
                     boolean lists = ended.method() == Reconciler.Method.FEW;
-                    long[] remoteOnly = lists ? sets.get(1).others(localIds) : ended.remoteOnly();
-                    long[] localOnly = lists ? sets.get(1).unknown(localIds) : ended.localOnly();
+                    long[] remoteOnly = lists ? sets.get(1).localOnly(localIds) : ended.remoteOnly();
+                    long[] localOnly = lists ? sets.get(1).remoteOnly(localIds) : ended.localOnly();
                     // To list this node's ids and learn which of them the peer lacks, or to request the peer's.
                     int listed = lists ? localIds.length + localOnly.length : remoteOnly.length;
                     bytes += 2 + (long) CodedSymbols.ID_BYTES * listed;
