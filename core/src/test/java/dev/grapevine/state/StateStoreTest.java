@@ -14,7 +14,7 @@ class StateStoreTest {
     @Test
     void aCollectedDeleteIsRepeatedForANodeWithTheOldValue() {
         StateStore local = new StateStore();
-        StateStore remote = new StateStore(); // cut off from the other after the first message
+        StateStore remote = new StateStore(); // partitioned from the local store after the first merge
         local.put(LOCAL, KEY, null, Value.of(new byte[] {1}), 0);
         remote.merge(KEY, local.known(KEY));
         local.remove(LOCAL, KEY, null);
@@ -38,7 +38,7 @@ class StateStoreTest {
     }
 
     @Test
-    void aStoreIsRestoredFromADiskDuringTheTransferOfALargeValue() throws Exception {
+    void aStoreSavedDuringALargeValueTransferIsRestored() throws Exception {
         StateStore remote = new StateStore();
         StateStore local = new StateStore();
         remote.put(REMOTE, KEY, null, Value.of(new byte[] {1}), 0);
@@ -64,7 +64,7 @@ class StateStoreTest {
                 Stores.snapshot(remote).completed(), Stores.snapshot(remote).collected());
 
         List<Snapshot.Saved> saved = new ArrayList<>();
-        for (Snapshot.Saved item : Stores.snapshot(local).items()) saved.add(StorageCodecTest.read(item));
+        for (Snapshot.Saved item : Stores.snapshot(local).items()) saved.add(StorageCodecTest.roundTrip(item));
         StateStore restored = new StateStore();
         new Snapshot(
                         saved,
@@ -85,7 +85,7 @@ class StateStoreTest {
         assertThat(restored.visibleVersion(REMOTE)).isEqualTo(remote.visibleVersion(REMOTE));
     }
 
-    // Large values are sent apart from their entries.
+    // Strips the bytes of large values, which are transferred separately.
     private static Entry withoutBytes(Entry entry) {
         List<Sibling> siblings = new ArrayList<>();
         for (Sibling sibling : entry.siblings())

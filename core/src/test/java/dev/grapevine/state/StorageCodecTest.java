@@ -50,18 +50,18 @@ class StorageCodecTest {
         return new Saved(key, entry, entry);
     }
 
-    /** Returns the same entry after it was stored and read again, with the bytes of its large values. */
-    static Saved read(Saved saved) {
-        List<StorageRecord> items = new ArrayList<>();
+    /** Encodes an entry and its large values as storage records, and loads them again. */
+    static Saved roundTrip(Saved saved) {
+        List<StorageRecord> records = new ArrayList<>();
         for (Sibling sibling : saved.known().siblings())
             if (sibling.value().id() != null && sibling.value().isPresent())
-                items.add(new StorageRecord(
+                records.add(new StorageRecord(
                         StorageCodec.key(sibling.value().id()), sibling.value().bytes()));
-        items.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
-        StateLoader disk = new StateLoader("a");
-        disk.add(items, true);
-        assertThat(disk.isIntact()).isTrue();
-        return disk.snapshot().items().getFirst();
+        records.add(new StorageRecord(StorageCodec.key(saved.key()), StorageCodec.value(saved)));
+        StateLoader loader = new StateLoader("a");
+        loader.add(records, true);
+        assertThat(loader.isIntact()).isTrue();
+        return loader.snapshot().items().getFirst();
     }
 
     private byte[] corrupt(byte[] good) {
@@ -77,15 +77,15 @@ class StorageCodecTest {
     void anEntryRoundTripsAndACorruptOneIsRejected(Saved saved) {
         byte[] key = StorageCodec.key(saved.key());
         byte[] value = StorageCodec.value(saved);
-        assertThat(read(saved)).isEqualTo(saved);
+        assertThat(roundTrip(saved)).isEqualTo(saved);
         int rejected = 0;
         for (int i = 0; i < 20_000; i++) {
             byte[] badKey = random.nextInt(4) == 0 ? corrupt(key) : key;
             byte[] badValue = corrupt(value);
             try {
-                Saved read = StorageCodec.entry(badKey, badValue, saved);
-                assertThat(StorageCodec.entry(StorageCodec.key(read.key()), StorageCodec.value(read), saved))
-                        .isEqualTo(read);
+                Saved decoded = StorageCodec.entry(badKey, badValue, saved);
+                assertThat(StorageCodec.entry(StorageCodec.key(decoded.key()), StorageCodec.value(decoded), saved))
+                        .isEqualTo(decoded);
             } catch (MalformedPacketException e) {
                 rejected++;
             }
@@ -102,8 +102,8 @@ class StorageCodecTest {
         int rejected = 0;
         for (int i = 0; i < 50_000; i++) {
             try {
-                VersionVector read = VersionVector.of(corrupt(good));
-                assertThat(VersionVector.of(read.bytes())).isEqualTo(read);
+                VersionVector decoded = VersionVector.of(corrupt(good));
+                assertThat(VersionVector.of(decoded.bytes())).isEqualTo(decoded);
             } catch (IllegalArgumentException e) {
                 assertThat(e).hasMessage("invalid causal context");
                 rejected++;

@@ -14,13 +14,13 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Snapshots and deep copies of a store, for tests. */
 final class Stores {
-    private static final Set<Class<?>> PARTS =
+    private static final Set<Class<?>> COMPONENT_TYPES =
             Set.of(VisibleEntries.class, OriginLogRegistry.class, LargeValueStore.class, TombstoneCollector.class);
     private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
     private Stores() {}
 
-    /** Returns everything that a store knows, including other nodes' state. */
+    /** Returns a snapshot of a store, including other nodes' state. */
     static Snapshot snapshot(StateStore store) {
         List<Saved> items = new ArrayList<>();
         store.entries().forEach((key, entry) -> {
@@ -45,27 +45,27 @@ final class Stores {
             for (OriginLog log : store.logs.all()) copyFields(log, copies.get(log), copies);
             copyFields(store, copy, copies);
         } catch (IllegalAccessException e) {
-            throw new LinkageError("a field of the store is closed", e);
+            throw new LinkageError("cannot access a field of the store", e);
         }
         copy.visible.changes.clear();
         return copy;
     }
 
     // Copies by reflection, so that a new field cannot be missed.
-    @SuppressWarnings("unchecked") // each collection gets the elements of its original
+    @SuppressWarnings("unchecked") // each copy has the element types of its original
     private static void copyFields(Object from, Object to, Map<Object, Object> copies) throws IllegalAccessException {
         for (Field field : FIELDS.computeIfAbsent(from.getClass(), Stores::fields)) {
             Object value = field.get(from);
-            if (value.getClass().isSynthetic()) continue; // a lambda belongs to the replica of the original
+            if (value.getClass().isSynthetic()) continue; // skip listeners, which belong to the original's replica
             if (!Modifier.isFinal(field.getModifiers()))
                 field.set(to, value instanceof TreeMap<?, ?> map ? map.clone() : value);
             else if (value instanceof Collection<?> all) ((Collection<Object>) field.get(to)).addAll(all);
             else if (value instanceof Map<?, ?> all) {
-                Map<Object, Object> into = (Map<Object, Object>) field.get(to);
-                into.putAll(all);
+                Map<Object, Object> target = (Map<Object, Object>) field.get(to);
+                target.putAll(all);
                 if (from instanceof OriginLogRegistry)
-                    into.replaceAll((key, original) -> copies.getOrDefault(original, original));
-            } else if (PARTS.contains(value.getClass())) copyFields(value, field.get(to), copies);
+                    target.replaceAll((key, original) -> copies.getOrDefault(original, original));
+            } else if (COMPONENT_TYPES.contains(value.getClass())) copyFields(value, field.get(to), copies);
         }
     }
 

@@ -1,3 +1,3 @@
-/** Tests of replicated state, most of them in simulated time with the bytes of real nodes. */
+/** Tests of replicated state. Most run in simulated time and use the real wire format. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.state;

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a node that is degraded itself, and how others treat its suspicions. */
+/**
+ * Tests a node whose own network or host is degraded: its suspicions, how others weigh them, and its quarantine when it
+ * flaps.
+ */
 class DegradedNodeTest {
     private static final long SECOND = 1_000_000_000L;
     private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
@@ -42,13 +45,13 @@ class DegradedNodeTest {
     }
 
     private List<Effect> runUntil(long nanos) {
-        List<Effect> all = new ArrayList<>();
+        List<Effect> effects = new ArrayList<>();
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
-            all.addAll(handle(new Input.Tick()));
+            effects.addAll(handle(new Input.Tick()));
         }
         now = nanos;
-        return all;
+        return effects;
     }
 
     private void addMembers(int... ids) {
@@ -76,7 +79,7 @@ class DegradedNodeTest {
     void anIsolatedNodeSuspectsNoMemberUntilATimeout() {
         addMembers(1, 2, 3, 4);
         assertThat(kinds(runUntil(14 * SECOND))).isEmpty();
-        assertThat(kinds(runUntil(60 * SECOND))).as("3 others: 15 s").contains(Kind.SUSPECTED);
+        assertThat(kinds(runUntil(60 * SECOND))).as("an isolated node waits 15 s").contains(Kind.SUSPECTED);
     }
 
     @Test
@@ -96,8 +99,8 @@ class DegradedNodeTest {
     void aClosedPortNeedsAConfirmation() {
         addMembers(1, 2, 3, 4);
         List<FailureReport.Probe> refused = List.of(new FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, 1));
-        FailureReport alone = new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may refuse
-        assertThat(kinds(receive(2, new Update.Failed("n1", 1000, 0, alone, 0))))
+        FailureReport unconfirmed = new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may be refusing the connection
+        assertThat(kinds(receive(2, new Update.Failed("n1", 1000, 0, unconfirmed, 0))))
                 .containsExactly(Kind.SUSPECTED);
         FailureReport confirmed = new FailureReport("n3", List.of("n2"), refused, 0, 9);
         assertThat(kinds(receive(3, new Update.Failed("n1", 1000, 0, confirmed, 0))))
@@ -111,7 +114,7 @@ class DegradedNodeTest {
         assertThat(receive(2, new Update.Suspect("n1", 1000, 0, "n2", 0))).isEmpty();
         assertThat(kinds(receive(2, failed(1, "n2", "n2")))).isEmpty();
         assertThat(status(1)).isEqualTo(Status.ALIVE);
-        // Nor do its suspicions count shortly after it has refuted one.
+        // Its reports are also ignored for a while after it has refuted its own suspicion.
         receive(2, new Update.Alive(member(2, 1000, 1, Status.ALIVE), 0));
         assertThat(kinds(receive(2, new Update.Suspect("n1", 1000, 0, "n2", 0))))
                 .isEmpty();
@@ -154,7 +157,7 @@ class DegradedNodeTest {
         assertThat(node.self().incarnation()).as("it is quarantined").isEqualTo(2);
         runWithAcks(67 * SECOND);
         assertThat(node.self().incarnation())
-                .as("although it had begun to probe rarely")
+                .as("it rejoins although its probe interval had backed off")
                 .isEqualTo(3);
     }
 
@@ -171,7 +174,7 @@ class DegradedNodeTest {
         assertThat(node.self().incarnation()).isEqualTo(5);
         runWithAcks(36 * SECOND);
         receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 5)));
-        assertThat(node.self().incarnation()).as("six times").isEqualTo(5);
+        assertThat(node.self().incarnation()).as("the sixth failure is not refuted").isEqualTo(5);
     }
 
     @Test
@@ -183,7 +186,7 @@ class DegradedNodeTest {
             runWithAcks(6 * (failure + 1) * SECOND);
             receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, failure)));
         }
-        assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(3);
+        assertThat(node.self().incarnation()).as("it refutes every failure").isEqualTo(3);
     }
 
     @Test
@@ -195,13 +198,13 @@ class DegradedNodeTest {
                     1,
                     new Message.MemberRecord(
                             node.self().withStatus(Status.FAILED, node.self().incarnation())));
-        assertThat(node.self().incarnation()).as("it refutes each").isEqualTo(10);
+        assertThat(node.self().incarnation()).as("it refutes every failure").isEqualTo(10);
     }
 
     @ParameterizedTest(name = "confirmed by {0}, returns {1}: refutes {2} of 3")
     @CsvSource({"n0, true, 3", "n2, true, 2", "n0, false, 2"})
-    void onlyAMemberThatThisNodeMissedItselfAndThatReturnedShowsAPartition(
-            String confirmer, boolean returns, int refuted) {
+    void aPartitionIsInferredOnlyIfThisNodeConfirmedAFailureAndTheMemberReturned(
+            String confirmer, boolean returns, int expectedRefutations) {
         addMembers(1, 2, 3, 4);
         receive(3, failed(4, "n3", confirmer));
         assertThat(status(4)).isEqualTo(Status.FAILED);
@@ -210,15 +213,15 @@ class DegradedNodeTest {
             runUntil(5 * (failure + 1) * SECOND); // without acks
             receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, failure)));
         }
-        assertThat(node.self().incarnation()).isEqualTo(refuted);
+        assertThat(node.self().incarnation()).isEqualTo(expectedRefutations);
     }
 
-    @ParameterizedTest(name = "relays miss {0} members too: refutes {1} of 3")
+    @ParameterizedTest(name = "relays nack {0} members: refutes {1} of 3")
     @CsvSource({"2, 2", "3, 3"})
-    void threeMembersThatRelaysMissTooShowAPartition(int missed, int refuted) {
+    void aPartitionIsInferredIfRelaysNackThreeMembers(int nackedMembers, int expectedRefutations) {
         addMembers(1, 2, 3, 4, 5, 6);
-        failThreeTimes(() -> runWithNacks(now + 25 * SECOND, missed));
-        assertThat(node.self().incarnation()).isEqualTo(refuted);
+        failThreeTimes(() -> runWithNacks(now + 25 * SECOND, nackedMembers));
+        assertThat(node.self().incarnation()).isEqualTo(expectedRefutations);
     }
 
     @Test
@@ -242,9 +245,9 @@ class DegradedNodeTest {
         }
     }
 
-    private void failThreeTimes(Runnable before) {
+    private void failThreeTimes(Runnable beforeEachFailure) {
         for (int failure = 0; failure < 3; failure++) {
-            before.run();
+            beforeEachFailure.run();
             receive(
                     1,
                     new Message.MemberRecord(
@@ -252,12 +255,12 @@ class DegradedNodeTest {
         }
     }
 
-    /** Advances time without any ack, while relays nack for the last {@code missed} of six members. */
-    private void runWithNacks(long nanos, int missed) {
+    /** Advances time without any ack, while relays nack for the last {@code nackedMembers} of six members. */
+    private void runWithNacks(long nanos, int nackedMembers) {
         while (node.nextDeadlineNanos() <= nanos) {
             now = Math.max(now, node.nextDeadlineNanos());
             for (Effect effect : handle(new Input.Tick()))
-                for (int id = 6; id > 6 - missed; id--)
+                for (int id = 6; id > 6 - nackedMembers; id--)
                     if (effect instanceof Effect.Send(Route to, Message.PingRequest request)
                             && request.address().equals(address(id)))
                         handle(new Input.Received(to, new Message.Nack(request.sequence())));

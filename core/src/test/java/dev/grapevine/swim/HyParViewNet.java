@@ -75,16 +75,16 @@ final class HyParViewNet {
         for (int start = 0; start < nodes.size(); start++) {
             if (down[start] || component[start] != 0) continue;
             int size = 0;
-            ArrayDeque<Integer> open = new ArrayDeque<>(List.of(start));
+            ArrayDeque<Integer> queue = new ArrayDeque<>(List.of(start));
             component[start] = start + 1;
-            while (!open.isEmpty()) {
-                int node = open.poll();
+            while (!queue.isEmpty()) {
+                int node = queue.poll();
                 size++;
                 for (Address peer : nodes.get(node).active()) {
                     int other = index(peer);
                     if (down[other] || component[other] != 0) continue;
                     component[other] = start + 1;
-                    open.add(other);
+                    queue.add(other);
                 }
             }
             largest = Math.max(largest, size);
@@ -92,14 +92,14 @@ final class HyParViewNet {
         return largest;
     }
 
-    int oneSidedLinks() {
-        int oneSided = 0;
+    int asymmetricLinks() {
+        int asymmetric = 0;
         for (int i = 0; i < nodes.size(); i++) {
             if (down[i]) continue;
             for (Address peer : nodes.get(i).active())
-                if (!nodes.get(index(peer)).active().contains(address(i))) oneSided++;
+                if (!nodes.get(index(peer)).active().contains(address(i))) asymmetric++;
         }
-        return oneSided;
+        return asymmetric;
     }
 
     private void handle(int node, HyParView.Input input) {

@@ -70,7 +70,7 @@ class HyParViewTest {
     }
 
     @Test
-    void aForwardJoinWalksFillsAPassiveViewAndEnds() {
+    void aForwardJoinIsForwardedAddedToThePassiveViewOrAcceptedByItsTtl() {
         receive(B, new Message.Join());
         receive(C, new Message.Join());
         assertThat(receive(B, new Message.ForwardJoin(X, 3))).containsExactly(send(C, new Message.ForwardJoin(X, 2)));
@@ -78,13 +78,13 @@ class HyParViewTest {
         assertThat(receive(B, new Message.ForwardJoin(X, 2))).containsExactly(send(C, new Message.ForwardJoin(X, 1)));
         assertThat(node.passive()).containsExactly(X);
         assertThat(receive(B, new Message.ForwardJoin(X, 900)))
-                .containsExactly(send(C, new Message.ForwardJoin(X, 3))); // no longer than our own walks
+                .containsExactly(send(C, new Message.ForwardJoin(X, 3))); // the TTL is capped at the configured walk length
         assertThat(receive(B, new Message.ForwardJoin(Y, 0))).containsExactly(send(Y, new Message.Neighbor(true)));
         assertThat(receive(B, new Message.ForwardJoin(A, 0))).isEmpty();
     }
 
     @Test
-    void aRequestIsAcceptedIfThereIsRoomOrItIsUrgent() {
+    void aNeighborRequestIsAcceptedIfThereIsRoomOrItHasHighPriority() {
         receive(B, new Message.Join());
         assertThat(receive(C, new Message.Neighbor(false)))
                 .containsExactly(new Effect.NeighborUp(C), send(C, new Message.NeighborReply(true)));
@@ -112,20 +112,20 @@ class HyParViewTest {
     }
 
     @Test
-    void aOneSidedLinkIsDisconnected() {
+    void anAsymmetricLinkIsDisconnected() {
         assertThat(receive(X, new Message.NeighborReply(true))).containsExactly(send(X, new Message.Disconnect()));
     }
 
     @Test
-    void aShuffleWalksAndTheLastNodeSwapsAddresses() {
+    void aShuffleIsForwardedUntilTheLastNodeSwapsAddresses() {
         receive(B, new Message.Join());
         receive(C, new Message.Join());
         handle(new Input.Candidates(List.of(P, Q, R)), 1);
         Message shuffle = new Message.Shuffle(O, List.of(O, S, T), 3);
         assertThat(receive(B, shuffle)).containsExactly(send(C, new Message.Shuffle(O, List.of(O, S, T), 2)));
-        List<Effect> end = receive(B, new Message.Shuffle(O, List.of(O, S, T), 1));
-        assertThat(end).hasSize(1);
-        assertThat(((Effect.Send) end.getFirst()).message()).isInstanceOf(Message.ShuffleReply.class);
+        List<Effect> lastHop = receive(B, new Message.Shuffle(O, List.of(O, S, T), 1));
+        assertThat(lastHop).hasSize(1);
+        assertThat(((Effect.Send) lastHop.getFirst()).message()).isInstanceOf(Message.ShuffleReply.class);
         assertThat(node.passive()).containsExactlyInAnyOrder(O, S, T); // they replace the peers that were sent
     }
 
@@ -145,12 +145,12 @@ class HyParViewTest {
         HyParViewNet overlay = new HyParViewNet(size, 42);
         for (int i = 0; i < 30; i++) overlay.cycle();
         assertThat(overlay.largestComponent()).isEqualTo(size);
-        assertThat(overlay.oneSidedLinks()).isZero();
+        assertThat(overlay.asymmetricLinks()).isZero();
         int survivors = size - size * percent / 100;
         overlay.crash(survivors, size);
         overlay.cycle();
         overlay.cycle();
         assertThat(overlay.largestComponent() / (double) survivors).isGreaterThanOrEqualTo(fraction);
-        assertThat(overlay.oneSidedLinks()).isZero();
+        assertThat(overlay.asymmetricLinks()).isZero();
     }
 }

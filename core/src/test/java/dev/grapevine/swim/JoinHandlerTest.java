@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Joiners are admitted one by one, or as a group through a tree. */
+/** Tests that a seed admits joiners one by one, or in batches announced over a broadcast tree. */
 class JoinHandlerTest {
     private static final long MS = 1_000_000;
     private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
@@ -46,7 +46,7 @@ class JoinHandlerTest {
         return handle(seed, new Input.Tick());
     }
 
-    /** Messages of one type, sent by datagram or by stream, by receiver. */
+    /** Returns the messages of one type that were sent over UDP or TCP, keyed by receiver. */
     private static <T extends Message> Map<Address, T> sent(List<Effect> effects, Class<T> type) {
         Map<Address, T> found = new LinkedHashMap<>();
         for (Effect effect : effects) {
@@ -84,7 +84,7 @@ class JoinHandlerTest {
         List<Effect> effects = tick();
         assertThat(seed.liveMembers()).isEqualTo(7);
         Map<Address, Message.Announce> announcements = sent(effects, Message.Announce.class);
-        assertThat(announcements).as("one branch for each").hasSize(6);
+        assertThat(announcements).as("one subtree per member").hasSize(6);
         for (Message.Announce announcement : announcements.values())
             assertThat(announcement.members()).hasSize(5);
     }
@@ -103,7 +103,7 @@ class JoinHandlerTest {
 
     @ParameterizedTest(name = "{0} members")
     @CsvSource({"1, 60", "200, 0"})
-    void onlyALargeClusterMakesALongSeriesOfSingleJoinersWait(int members, int admittedImmediately) {
+    void aSteadyStreamOfJoinersIsBatchedOnlyInALargeCluster(int members, int admittedImmediately) {
         addMembers(101, 99 + members);
         tick();
         int admitted = 0;
@@ -127,7 +127,7 @@ class JoinHandlerTest {
     }
 
     @Test
-    void theTreeAnnouncesSingleJoinersToEverybodyWithoutTables() {
+    void individuallyAdmittedJoinersAreBroadcastWithoutTheTable() {
         addMembers(11, 19);
         for (int id = 1; id <= 6; id++) {
             assertThat(sent(join(id), Message.Announce.class)).containsOnlyKeys(address(id));
@@ -135,7 +135,7 @@ class JoinHandlerTest {
         }
         now += LAN.gossipIntervalNanos() / 8;
         Map<Address, Message.Announce> announcements = sent(tick(), Message.Announce.class);
-        assertThat(announcements).as("eight branches").hasSize(8);
+        assertThat(announcements).as("the tree's fanout is 8").hasSize(8);
         for (Message.Announce announcement : announcements.values()) {
             assertThat(announcement.kind()).isEqualTo(Message.Announce.Kind.JOINED_SINGLY);
             assertThat(announcement.members())
@@ -194,12 +194,12 @@ class JoinHandlerTest {
     }
 
     /**
-     * Runs the tree on real machines: each joiner gets the table from one member, and an unreachable member costs at
-     * most its subtree.
+     * Runs the broadcast tree on real {@link Membership} instances. Each joiner gets the member table from one sender,
+     * and an unreachable member affects at most its subtree.
      */
     @ParameterizedTest(name = "{0} joiners")
     @ValueSource(ints = {3, 5, 31, 32, 64, 300})
-    void everyNewcomerGetsTheTableOnceAndTheSeedSendsNoMoreThanOthers(int joiners) {
+    void everyJoinerGetsTheTableOnceAndTheSeedSendsNoMoreThanOthers(int joiners) {
         Map<Address, Membership> nodes = new LinkedHashMap<>();
         join(1);
         for (int id = 2; id < joiners + 2; id++) {
@@ -219,8 +219,7 @@ class JoinHandlerTest {
             Address to = (Address) packet[1];
             Membership node = nodes.get(to);
             if (to.equals(unreachable)) {
-                // Only a stream reports its failure. A datagram to the unreachable member is lost together with its
-                // branch.
+                // Only TCP reports the failure. A lost datagram leaves the whole subtree without the announcement.
                 if (stream != null) {
                     Membership sender = from.equals(address(0)) ? seed : nodes.get(from);
                     enqueue(
@@ -239,7 +238,7 @@ class JoinHandlerTest {
             enqueue(handle(node, new Input.Received(route, message)), inFlight, to);
             if (!inFlight.isEmpty()) continue;
             now += LAN.gossipIntervalNanos() / 8;
-            enqueue(tick(), inFlight, address(0)); // the next part of a large group
+            enqueue(tick(), inFlight, address(0)); // a large batch is announced in several parts
         }
         int complete = 0;
         for (Membership node : nodes.values()) if (node.liveMembers() == joiners + 2) complete++;

@@ -22,18 +22,18 @@ class LocalHealthTest {
         health.increment(3);
         assertThat(health.scale(1_000)).isEqualTo(4_000);
         health.increment(100);
-        assertThat(health.scale(1_000)).isEqualTo(9_000); // 9 s at S = 8, as in the paper
+        assertThat(health.scale(1_000)).isEqualTo(9_000); // a score of 8 multiplies the timeout by 9, as in the Lifeguard paper
         health.decrement();
         assertThat(health.score()).isEqualTo(7);
     }
 
     @Test
-    void theLongestTimeoutHoldsBeforeTheFirstMeasurement() {
+    void theMaxTimeoutAppliesBeforeTheFirstRttSample() {
         assertThat(new RttEstimator().timeoutNanos(0, 10, 500)).isEqualTo(500);
     }
 
     // RFC 6298 §2 worked by hand: SRTT 100, RTTVAR 50; then 180 gives RTTVAR 50 + (80-50)/4 = 57, SRTT 110.
-    @ParameterizedTest(name = "a member at {0} of bounds {1}..{2}: {3}")
+    @ParameterizedTest(name = "member RTT {0}, bounds {1}..{2}: timeout {3}")
     @CsvSource({"0, 1, 10000, 338", "200, 1, 10000, 428", "0, 400, 10000, 400", "0, 1, 300, 300"})
     void theTimeoutIsSmoothedPlusFourDeviationsWithinItsBounds(long memberRtt, long min, long max, long timeout) {
         RttEstimator rtt = new RttEstimator();

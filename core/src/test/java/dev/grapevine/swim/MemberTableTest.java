@@ -31,10 +31,10 @@ class MemberTableTest {
             MemberState state = random.nextInt(5) == 0 ? null : table.state("n" + id);
             Member next = member(id, 1000, random.nextInt(9), Status.values()[random.nextInt(4)]);
             if (table.row(next.name()) < 0) {
-                table.add(next, Members.NOW);
+                table.add(next, Members.NO_PROVENANCE);
                 model.put(next.name(), next);
             } else if (state == null) {
-                continue; // most rows have none
+                continue; // most rows have no MemberState
             } else if (random.nextInt(3) == 0) {
                 table.remove(state);
                 model.remove(next.name());
@@ -84,14 +84,14 @@ class MemberTableTest {
         return (int) model.values().stream().filter(m -> m.status() == status).count();
     }
 
-    @ParameterizedTest(name = "{0} wanted of 60")
+    @ParameterizedTest(name = "sample of {0} from 60")
     @ValueSource(ints = {1, 3, 8, 30, 57, 58, 100})
     void aSampleIsDistinctLiveAndUniform(int limit) {
         MemberTable table = new MemberTable();
         List<MemberState> states = new ArrayList<>();
-        for (int i = 0; i < 60; i++) states.add(table.state(table.add(member(i), Members.NOW)));
+        for (int i = 0; i < 60; i++) states.add(table.state(table.add(member(i), Members.NO_PROVENANCE)));
         for (int i = 60; i < 75; i++)
-            table.add(member(i, 1000, 0, i % 2 == 0 ? Status.FAILED : Status.LEFT), Members.NOW);
+            table.add(member(i, 1000, 0, i % 2 == 0 ? Status.FAILED : Status.LEFT), Members.NO_PROVENANCE);
         RandomGenerator random = random(limit);
         int[] hits = new int[60];
         int runs = TestRuns.size(2_000, 6_000);
@@ -112,7 +112,7 @@ class MemberTableTest {
     @Test
     void aFailureChangesTheDigestAndASuspicionDoesNot() {
         MemberTable table = new MemberTable();
-        MemberState state = table.state(table.add(member(1), Members.NOW));
+        MemberState state = table.state(table.add(member(1), Members.NO_PROVENANCE));
         int alive = table.digest();
         table.update(state, member(1, 1000, 0, Status.SUSPECT));
         assertThat(table.digest()).isEqualTo(alive);
@@ -127,7 +127,7 @@ class MemberTableTest {
     void aRangeOfTheRingHoldsExactlyTheNamesWithHashesInIt(long seed) {
         RandomGenerator random = random(seed);
         MemberTable table = new MemberTable();
-        for (int i = 0; i < 1 + random.nextInt(2_000); i++) table.add(member(i), Members.NOW);
+        for (int i = 0; i < 1 + random.nextInt(2_000); i++) table.add(member(i), Members.NO_PROVENANCE);
         for (int run = 0; run < 300; run++) {
             // Ranges that end at members' hashes, and ranges that wrap around.
             long from = random.nextBoolean() ? random.nextLong() : table.hash(random.nextInt(table.size())) + 1;

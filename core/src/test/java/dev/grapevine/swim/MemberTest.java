@@ -20,12 +20,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MemberTest {
-    private static List<Member> claims() {
-        List<Member> claims = new ArrayList<>();
+    private static List<Member> memberVersions() {
+        List<Member> memberVersions = new ArrayList<>();
         for (long generation = 1; generation <= 2; generation++)
             for (long incarnation = 0; incarnation <= 2; incarnation++)
-                for (Status status : Status.values()) claims.add(member(1, generation, incarnation, status));
-        return claims;
+                for (Status status : Status.values()) memberVersions.add(member(1, generation, incarnation, status));
+        return memberVersions;
     }
 
     private static Member merge(Member a, Member b) {
@@ -33,17 +33,17 @@ class MemberTest {
     }
 
     @Test
-    void mergingClaimsIsCommutativeAssociativeAndIdempotent() {
-        for (Member a : claims())
-            for (Member b : claims()) {
+    void mergingMemberRecordsIsCommutativeAssociativeAndIdempotent() {
+        for (Member a : memberVersions())
+            for (Member b : memberVersions()) {
                 assertThat(merge(a, a)).isEqualTo(a);
                 assertThat(merge(a, b)).isEqualTo(merge(b, a));
-                for (Member c : claims()) assertThat(merge(merge(a, b), c)).isEqualTo(merge(a, merge(b, c)));
+                for (Member c : memberVersions()) assertThat(merge(merge(a, b), c)).isEqualTo(merge(a, merge(b, c)));
             }
     }
 
     @Test
-    void claimsOfOneGenerationFollowTheOrderOfSwim() {
+    void recordsOfOneGenerationFollowSwimPrecedence() {
         // SWIM §4.2: alive {i} beats suspect {j < i}; suspect {i} beats alive {j <= i}; confirm beats both at its
         // incarnation.
         assertThat(member(1, 1, 1, Status.SUSPECT).isOlderThan(1, 2, Status.ALIVE))
@@ -112,9 +112,9 @@ class MemberTest {
     }
 
     @Test
-    void theDigestIsTheSumOfItsBucketsAndEmptyBucketsAreZero() {
+    void theDigestIsTheXorOfItsBucketsAndEmptyBucketsAreZero() {
         MemberTable table = new MemberTable();
-        for (int i = 0; i < 40; i++) table.add(member(i, 1000, 0, Status.values()[i % 4]), Members.NOW);
+        for (int i = 0; i < 40; i++) table.add(member(i, 1000, 0, Status.values()[i % 4]), Members.NO_PROVENANCE);
         int sum = 0;
         for (int bucket : TableDigest.buckets(table, 4)) sum ^= bucket;
         assertThat(sum).isEqualTo(table.digest());
@@ -134,7 +134,7 @@ class MemberTest {
         assertThatThrownBy(() -> Tags.of(Map.of("", "v"))).hasMessageContaining("key must not be empty");
     }
 
-    private static Tags read(byte[] bytes) {
+    private static Tags decodeTags(byte[] bytes) {
         return Tags.NONE.visitFields(Fields.reader(ByteBuffer.wrap(bytes)));
     }
 
@@ -154,10 +154,10 @@ class MemberTest {
         Fields out = Fields.growingWriter();
         tags.visitFields(out);
         assertThat(out.position()).isEqualTo(tags.sizeBytes());
-        assertThat(read(out.toByteArray())).isEqualTo(tags).hasSameHashCodeAs(tags);
+        assertThat(decodeTags(out.toByteArray())).isEqualTo(tags).hasSameHashCodeAs(tags);
         assertThat(tags.asMap()).isEqualTo(map);
         for (byte[] bad : new byte[][] {
             {2, 1, 'b', 0, 1, 'a', 0}, {2, 1, 'a', 0, 1, 'a', 0}, {1, 0, 0}, {1, 1, 'a'}, {(byte) 171, 1}
-        }) assertThatThrownBy(() -> read(bad)).isInstanceOf(MalformedPacketException.class);
+        }) assertThatThrownBy(() -> decodeTags(bad)).isInstanceOf(MalformedPacketException.class);
     }
 }

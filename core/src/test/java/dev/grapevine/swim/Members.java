@@ -9,8 +9,8 @@ import java.util.random.RandomGeneratorFactory;
 
 /** Members for tests: {@code n7} has the address 10.0.0.7:7000 and generation 1000. */
 public final class Members {
-    /** For rows in a table without membership. */
-    static final Provenance NOW = new Provenance(0, null, 0);
+    /** A placeholder for tests that fill a member table directly. */
+    static final Provenance NO_PROVENANCE = new Provenance(0, null, 0);
 
     private Members() {}
 

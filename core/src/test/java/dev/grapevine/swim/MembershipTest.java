@@ -27,7 +27,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests one node, n0, in three parts: a given state, one input, the exact effects. */
+/**
+ * Tests the SWIM state machine of one node, n0. Each test sets up a state, passes an input and checks the exact
+ * effects.
+ */
 class MembershipTest {
     private static final long MS = 1_000_000;
     private static final long SECOND = 1_000 * MS;
@@ -47,7 +50,7 @@ class MembershipTest {
         return handle(new Input.Received(Route.datagram(address(from)), message));
     }
 
-    /** Runs the node tick by tick until then, and returns all effects. */
+    /** Runs the node tick by tick until time {@code nanos}, and returns all effects. */
     private List<Effect> runUntil(long nanos) {
         List<Effect> all = new ArrayList<>();
         while (node.nextDeadlineNanos() <= nanos) {
@@ -111,7 +114,7 @@ class MembershipTest {
                 4);
     }
 
-    private static Effect ping(List<Effect> effects, int target) {
+    private static Effect findPing(List<Effect> effects, int target) {
         for (Effect effect : effects)
             if (effect instanceof Effect.Send(Route to, Message.Ping ping)
                     && to.address().equals(address(target))) return effect;
@@ -145,7 +148,7 @@ class MembershipTest {
         addMembers(1, 2);
         List<Effect> sent = receive(1, new Message.PingRequest(9, 5, address(2)));
         assertThat(sent).hasSize(1);
-        Effect ping = ping(sent, 2);
+        Effect ping = findPing(sent, 2);
         assertThat(receive(2, new Message.Ack(sequence(ping), 33))).containsExactly(send(1, new Message.Ack(9, 0)));
         assertThat(receive(2, new Message.Ack(sequence(ping), 33))).isEmpty();
     }
@@ -219,8 +222,8 @@ class MembershipTest {
         addMembers(1);
         receive(2, suspect(1, 0, "n2"));
         List<Effect> all = runUntil(2 * SECOND);
-        int at = all.indexOf(ping(all, 1));
-        assertThat(all.get(at + 1)).isEqualTo(send(1, suspect(1, 0, "n0")));
+        int index = all.indexOf(findPing(all, 1));
+        assertThat(all.get(index + 1)).isEqualTo(send(1, suspect(1, 0, "n0")));
     }
 
     @Test
@@ -230,7 +233,7 @@ class MembershipTest {
         assertThat(messages(sent, Message.Ping.class)).hasSize(1);
         assertThat(sent.stream().filter(Effect.SendByStream.class::isInstance)).hasSize(1);
         assertThat(messages(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), Message.Ping.class))
-                .as("once at a time")
+                .as("only one probe at a time")
                 .isEmpty();
     }
 
@@ -247,11 +250,12 @@ class MembershipTest {
     // ---- suspicion ----
 
     /**
-     * Lets this node's probe of n1 fail, so that it suspects it. Its host either accepts connections or is unreachable.
+     * Makes this node suspect n1 after a failed probe of its own. n1's host either accepts TCP connections or is
+     * unreachable.
      */
-    private void suspectFirstHand(boolean accepts) {
-        int sequence = sequence(ping(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), 1));
-        if (accepts) handle(new Input.StreamAccepted(address(1), sequence));
+    private void suspectAfterOwnProbe(boolean acceptsConnections) {
+        int sequence = sequence(findPing(receive(2, new Message.ConfirmRequest("n1", 1000, 0)), 1));
+        if (acceptsConnections) handle(new Input.StreamAccepted(address(1), sequence));
         else handle(new Input.StreamFailed(address(1), sequence, CloseReason.UNREACHABLE));
         while (status(1) == Status.ALIVE) runUntil(now + MS);
     }
@@ -259,7 +263,7 @@ class MembershipTest {
     @Test
     void confirmationsShortenASuspicionToItsMinimum() {
         addMembers(1, 2, 3, 4, 5, 6);
-        suspectFirstHand(false);
+        suspectAfterOwnProbe(false);
         long startNanos = now;
         for (int reporter = 3; reporter <= 5; reporter++) receive(reporter, suspect(1, 0, "n" + reporter));
         assertThat(kinds(runUntil(startNanos + 400 * MS - 1))).doesNotContain(Kind.FAILED);
@@ -273,7 +277,7 @@ class MembershipTest {
     @Test
     void aBusyProcessHasFiveIntervalsToRefute() {
         addMembers(1, 2, 3, 4, 5, 6);
-        suspectFirstHand(true);
+        suspectAfterOwnProbe(true);
         long startNanos = now;
         for (int reporter = 3; reporter <= 5; reporter++) receive(reporter, suspect(1, 0, "n" + reporter));
         assertThat(kinds(runWithAcks(startNanos + 5 * SECOND))).doesNotContain(Kind.FAILED);
@@ -303,7 +307,7 @@ class MembershipTest {
         addMembers(1, 2, 3, 4, 5, 6);
         receive(2, suspect(1, 0, "n2"));
         receive(2, new Message.ConfirmRequest("n1", 1000, 0));
-        int sent = sequence(ping(receive(3, new Message.ConfirmRequest("n3", 1000, 0)), 3));
+        int sent = sequence(findPing(receive(3, new Message.ConfirmRequest("n3", 1000, 0)), 3));
         List<Effect> all = new ArrayList<>();
         for (int sequence = sent - 1; sequence <= sent; sequence++)
             all.addAll(handle(new Input.StreamFailed(address(1), sequence, CloseReason.REFUSED)));
@@ -318,14 +322,14 @@ class MembershipTest {
     @Test
     void anUnconfirmedSuspicionLastsSixTimesAsLongAndEndsWithAProbe() {
         addMembers(1, 2, 3, 4, 5, 6);
-        suspectFirstHand(false);
-        long ends = now + 2_400 * MS;
-        assertThat(kinds(runWithAcks(ends - 1))).doesNotContain(Kind.FAILED);
-        List<Effect> sent = runUntil(ends);
+        suspectAfterOwnProbe(false);
+        long deadlineNanos = now + 2_400 * MS;
+        assertThat(kinds(runWithAcks(deadlineNanos - 1))).doesNotContain(Kind.FAILED);
+        List<Effect> sent = runUntil(deadlineNanos);
         assertThat(kinds(sent)).isEmpty();
-        ping(sent, 1);
+        findPing(sent, 1);
         List<Effect> later = new ArrayList<>();
-        while (now < ends + 3 * SECOND) {
+        while (now < deadlineNanos + 3 * SECOND) {
             later.addAll(runUntil(now + 100 * MS));
             receive(3, new Message.Ping(1, 0, 0)); // shows that this node is not isolated
         }
@@ -363,7 +367,7 @@ class MembershipTest {
                 .isEmpty();
     }
 
-    // ---- claims about ourselves ----
+    // ---- updates about the local node ----
 
     @Test
     void aNodeSupersedesALeaveOfItsOwnNewerGeneration() {
@@ -405,14 +409,14 @@ class MembershipTest {
     }
 
     @Test
-    void aNodeRefutesWithANewGenerationAfterTheLastIncarnation() {
+    void aNodeRefutesWithANewGenerationAtTheMaxIncarnation() {
         Membership old = node(member(0, 1000, Member.MAX_INCARNATION - 1, Status.ALIVE));
         receive(old, 0, 1, suspect(0, Member.MAX_INCARNATION, "n1"));
         assertThat(old.self()).isEqualTo(member(0, 1001, 0, Status.ALIVE));
     }
 
     @Test
-    void theLastGenerationAndIncarnationThrowNothing() {
+    void theMaxGenerationAndIncarnationDoNotThrow() {
         Membership last = node(member(0, Member.MAX_GENERATION - 1, Member.MAX_INCARNATION, Status.ALIVE));
         receive(
                 last,
@@ -462,22 +466,22 @@ class MembershipTest {
         return new Message.Announce(0, 0, 0, Message.Announce.Kind.JOINED, List.of(joiner), List.of(others));
     }
 
-    /** Returns another process with the name of {@code id}. */
-    private static Member namesake(int id, long generation) {
+    /** Returns a different process, at another address, with the name of member {@code id}. */
+    private static Member sameNameProcess(int id, long generation) {
         return member(id, generation, 0, Status.ALIVE).withAddress(address(30), 0);
     }
 
-    private static int probed(List<Effect> effects, int target) {
-        return sequence(ping(effects, target));
+    private static int pingSequence(List<Effect> effects, int target) {
+        return sequence(findPing(effects, target));
     }
 
     @Test
-    void aNewcomerWithTheNameOfALiveMemberIsRejected() {
+    void aJoinerWithTheNameOfALiveMemberIsRejected() {
         addMembers(1, 2);
-        List<Effect> sent = receive(30, new Message.Join(namesake(1, 2000), address(0)));
+        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 2000), address(0)));
         assertThat(messages(sent, Message.Announce.class)).isEmpty();
         now += 40 * MS;
-        assertThat(receive(1, new Message.Ack(probed(sent, 1), node.digest())))
+        assertThat(receive(1, new Message.Ack(pingSequence(sent, 1), node.digest())))
                 .contains(send(30, new Message.NameConflict(member(1), LocalMember.HAS_PEERS_BONUS_MILLIS + 40)));
         assertThat(node.member("n1")).isEqualTo(member(1));
     }
@@ -485,11 +489,11 @@ class MembershipTest {
     @Test
     void aRestartAtAnotherAddressTakesOverOnceTheOldAddressIsSilent() {
         addMembers(1, 2);
-        List<Effect> sent = receive(30, new Message.Join(namesake(1, 500), address(0)));
-        List<Effect> refused = handle(new Input.StreamFailed(address(1), probed(sent, 1), CloseReason.REFUSED));
-        assertThat(refused).contains(send(30, admission(namesake(1, 1001), member(0), member(2))));
+        List<Effect> sent = receive(30, new Message.Join(sameNameProcess(1, 500), address(0)));
+        List<Effect> refused = handle(new Input.StreamFailed(address(1), pingSequence(sent, 1), CloseReason.REFUSED));
+        assertThat(refused).contains(send(30, admission(sameNameProcess(1, 1001), member(0), member(2))));
         assertThat(kinds(refused)).containsExactly(Kind.RESTARTED);
-        assertThat(node.member("n1")).isEqualTo(namesake(1, 1001));
+        assertThat(node.member("n1")).isEqualTo(sameNameProcess(1, 1001));
     }
 
     @Test
@@ -506,24 +510,24 @@ class MembershipTest {
     void anEstablishedNodeWinsANameConflictRegardlessOfClocks() {
         addMembers(1);
         now = 100 * SECOND;
-        List<Effect> all = receive(1, new Update.Alive(namesake(0, 5000), 2));
-        Member defended = member(0, 5001, 0, Status.ALIVE);
+        List<Effect> all = receive(1, new Update.Alive(sameNameProcess(0, 5000), 2));
+        Member winner = member(0, 5001, 0, Status.ALIVE);
         assertThat(all)
-                .contains(send(30, new Message.NameConflict(defended, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
-        assertThat(node.self()).isEqualTo(defended);
+                .contains(send(30, new Message.NameConflict(winner, LocalMember.HAS_PEERS_BONUS_MILLIS + 100_000)));
+        assertThat(node.self()).isEqualTo(winner);
         assertThat(events(
-                        receive(30, new Message.NameConflict(namesake(0, 5000), 3_000)),
+                        receive(30, new Message.NameConflict(sameNameProcess(0, 5000), 3_000)),
                         MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(defended, namesake(0, 5000), false, address(30)));
+                .containsExactly(new MembershipEvent.NameConflict(winner, sameNameProcess(0, 5000), false, address(30)));
     }
 
     @Test
     void theLoserOfANameConflictJoinsOnceTheNameIsFree() {
         addMembers(1);
         List<Effect> lost =
-                receive(1, new Message.NameConflict(namesake(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
+                receive(1, new Message.NameConflict(sameNameProcess(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
         assertThat(events(lost, MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(namesake(0, 1000), member(0), true, address(1)));
+                .containsExactly(new MembershipEvent.NameConflict(sameNameProcess(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
         assertThat(receive(1, new Message.Ping(1, 0, 0))).isEmpty();
         List<Effect> later = runUntil(now + 20 * SECOND);
@@ -536,9 +540,9 @@ class MembershipTest {
 
     @Test
     void aLoneNodeReclaimsItsNameAfterTheWinnerFallsSilent() {
-        receive(30, new Message.NameConflict(namesake(0, 1000), 60_000));
+        receive(30, new Message.NameConflict(sameNameProcess(0, 1000), 60_000));
         runUntil(now + 50 * SECOND);
-        assertThat(node.conflictingMember()).isEqualTo(namesake(0, 1000));
+        assertThat(node.conflictingMember()).isEqualTo(sameNameProcess(0, 1000));
         runUntil(now + 20 * SECOND);
         assertThat(node.conflictingMember()).isNull();
         assertThat(node.self().generation()).isEqualTo(1001);
@@ -547,7 +551,7 @@ class MembershipTest {
     @Test
     void aNameConflictBetweenEquallyOldNodesHasOneWinner() {
         Membership first = node(member(0));
-        Membership other = node(namesake(0, 1000));
+        Membership other = node(sameNameProcess(0, 1000));
         List<Effect> replies = receive(first, 0, 30, new Message.NameConflict(other.self(), 0));
         for (Message.NameConflict reply : messages(replies, Message.NameConflict.class)) receive(other, 0, 0, reply);
         assertThat(first.conflictingMember() == null).isNotEqualTo(other.conflictingMember() == null);
@@ -561,7 +565,7 @@ class MembershipTest {
     }
 
     @Test
-    void aSuspicionOfANewerGenerationProvesNoOtherProcess() {
+    void aSuspicionOfANewerGenerationIsNotANameConflict() {
         assertThat(receive(1, new Update.Suspect("n0", 5000, 0, "n1", 0))).isEmpty();
         assertThat(node.self()).isEqualTo(member(0));
     }
@@ -594,7 +598,7 @@ class MembershipTest {
         int early = messages(first, Message.Ping.class).size();
         runUntil(now + 20_000 * SECOND);
         int late = messages(runUntil(now + 600 * SECOND), Message.Ping.class).size();
-        assertThat(late).isBetween(10, 40); // alone, it probes once in 30 s
+        assertThat(late).isBetween(10, 40); // a node without live peers probes once in 30 s
         assertThat(early).isGreaterThan(2 * late);
         assertThat(kinds(receive(1, new Update.Alive(member(1), 0))))
                 .as("the same incarnation is stale")
@@ -604,11 +608,11 @@ class MembershipTest {
     }
 
     @Test
-    void aRestartWithoutAFailureIsNoReturn() {
+    void aRestartWithoutAFailureIsReportedAsRestartedNotReturned() {
         addMembers(1, 2);
         assertThat(kinds(receive(1, new Update.Alive(member(1, 2000, 0, Status.ALIVE), 0))))
                 .containsExactly(Kind.RESTARTED);
-        assertThat(receive(2, failed(1, 99))).as("of the generation before").isEmpty();
+        assertThat(receive(2, failed(1, 99))).as("about the previous generation").isEmpty();
         receive(2, failed(2, 0));
         assertThat(kinds(receive(2, new Update.Alive(member(2, 2000, 0, Status.ALIVE), 0))))
                 .containsExactly(Kind.RETURNED);
@@ -720,7 +724,7 @@ class MembershipTest {
                 all.addAll(receive(reporter, suspect(i, 0, "n" + reporter)));
         }
         assertThat(events(all, MembershipEvent.SelfPreservationStarted.class)).hasSize(1);
-        assertThat(receive(20, failed(1, 0))).as("not even on a failure report").isEmpty();
+        assertThat(receive(20, failed(1, 0))).as("a failure report is deferred too").isEmpty();
         List<Effect> during = new ArrayList<>();
         while (now < 4 * SECOND) ackAllExcept(1, 9, during);
         assertThat(kinds(during)).doesNotContain(Kind.FAILED);
@@ -764,7 +768,7 @@ class MembershipTest {
     }
 
     @Test
-    void aPauseRaisesLocalHealthAndExtendsEverySuspicion() {
+    void aPauseRaisesTheLocalHealthScoreAndExtendsEverySuspicion() {
         addMembers(1, 2, 3, 4, 5);
         receive(2, suspect(1, 0, "n2"));
         now += 30 * SECOND;
@@ -797,19 +801,19 @@ class MembershipTest {
     // ---- seeds ----
 
     @Test
-    void aNamedSeedIsResolvedAgainWithBackOffAndTriedByStreamToo() {
+    void aSeedHostnameIsResolvedAgainWithBackoffAndAlsoTriedOverTcp() {
         handle(new Input.CommandReceived(new MemberCommand.Join(List.of("seed.example:7000"))));
         List<Effect> hour = runUntil(3600 * SECOND);
         long resolves = hour.stream().filter(Effect.Resolve.class::isInstance).count();
-        assertThat(resolves).isBetween(300L, 1000L); // alone: every 8 s, give or take a half
+        assertThat(resolves).isBetween(300L, 1000L); // without peers: every 8 s, with 50% jitter
         assertThat(handle(new Input.Resolved("seed.example", 7000, List.of(address(5)))))
                 .contains(send(5, new Message.Join(member(0), address(5))));
         List<Effect> next = runUntil(now + 20 * SECOND);
         assertThat(next.stream().filter(Effect.SendByStream.class::isInstance)).isNotEmpty();
         addMembers(5);
-        List<Effect> within = new ArrayList<>();
-        for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, within);
-        assertThat(messages(within, Message.Join.class)).as("it has joined").isEmpty();
+        List<Effect> effectsAfterJoin = new ArrayList<>();
+        for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, effectsAfterJoin);
+        assertThat(messages(effectsAfterJoin, Message.Join.class)).as("it has joined").isEmpty();
     }
 
     @Test
@@ -834,14 +838,14 @@ class MembershipTest {
                         send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
     }
 
-    // ---- tables ----
+    // ---- anti-entropy ----
 
     @Test
     void equalTablesCostOneMessage() {
         addMembers(1, 2);
         int bits = 4;
         MemberTable same = new MemberTable();
-        for (int i = 0; i <= 2; i++) same.add(member(i), Members.NOW);
+        for (int i = 0; i <= 2; i++) same.add(member(i), Members.NO_PROVENANCE);
         assertThat(receive(1, new Message.SyncRequest(bits, TableDigest.buckets(same, bits))))
                 .singleElement()
                 .satisfies(e -> {
@@ -855,7 +859,7 @@ class MembershipTest {
     void onlyDifferentRowsAreSent() {
         for (int i = 1; i <= 100; i++) addMembers(i);
         MemberTable remote = new MemberTable();
-        for (int i = 0; i <= 100; i++) if (i != 50) remote.add(member(i), Members.NOW);
+        for (int i = 0; i <= 100; i++) if (i != 50) remote.add(member(i), Members.NO_PROVENANCE);
         int bits = TableDigest.bits(100);
         List<Effect> all = receive(1, new Message.SyncRequest(bits, TableDigest.buckets(remote, bits)));
         List<Message.SyncSummary> summaries = messages(all, Message.SyncSummary.class);
@@ -877,7 +881,7 @@ class MembershipTest {
         assertThat(kinds(all)).isEmpty();
         assertThat(messages(all, Message.Ping.class)).as("probed immediately").hasSize(1);
         assertThat(all)
-                .as("sent the claim, so that it can refute")
+                .as("the member is sent its failed record, so that it can refute")
                 .contains(send(1, new Message.MemberRecord(member(1, 1000, 0, Status.FAILED))));
         assertThat(status(1)).isEqualTo(Status.ALIVE);
     }

@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A healed partition brings the other side back. Members 1 to 10 are on this side; members from 11 on had failed. */
+/**
+ * Tests how members return after a partition heals. Members 1 to 10 are on this node's side; members from 11 on are
+ * marked as failed.
+ */
 class PartitionHealTest {
     private static final long MS = 1_000_000;
     private static final MembershipSettings LAN = MembershipSettings.of(MembershipSettings.Profile.LAN);
@@ -62,7 +65,7 @@ class PartitionHealTest {
     }
 
     /** Lets a peer's table list the failed members as alive. The node probes them, and they ack. */
-    private List<Effect> allAck(int failed) {
+    private List<Effect> recoverFailedMembers(int failed) {
         List<Effect> effects = new ArrayList<>();
         for (int id = 11; id < 11 + failed; id++) effects.addAll(receive(1, new Message.MemberRecord(member(id))));
         Map<Address, Message.Ping> pings = sent(effects, Message.Ping.class);
@@ -81,26 +84,26 @@ class PartitionHealTest {
     }
 
     @Test
-    void manyReturnsAtOnceAreAnnouncedTogetherToBothSides() {
+    void manyRecoveredMembersAreAnnouncedTogetherToBothSides() {
         addMembers(12);
-        Map<Address, Message.Announce> returns = sent(allAck(12), Message.Announce.class);
-        assertThat(returns).as("two branches to each side").hasSize(4);
-        assertThat(returns.keySet().stream().filter(to -> to.compareTo(address(11)) >= 0))
+        Map<Address, Message.Announce> announcements = sent(recoverFailedMembers(12), Message.Announce.class);
+        assertThat(announcements).as("two subtrees on each side").hasSize(4);
+        assertThat(announcements.keySet().stream().filter(to -> to.compareTo(address(11)) >= 0))
                 .hasSize(2);
-        for (Message.Announce returned : returns.values())
+        for (Message.Announce returned : announcements.values())
             assertThat(returned.members()).hasSize(12);
         assertThat(node.queue().size()).as("announced members need no gossip").isZero();
     }
 
     @Test
-    void gossipAnnouncesAFewReturns() {
+    void aFewRecoveredMembersAreSpreadByGossip() {
         addMembers(7);
-        assertThat(sent(allAck(7), Message.Announce.class)).isEmpty();
+        assertThat(sent(recoverFailedMembers(7), Message.Announce.class)).isEmpty();
         assertThat(node.queue().size()).isEqualTo(7);
     }
 
     @Test
-    void aReceiverForwardsNewReturnsToItsOwnSideOnly() {
+    void aReceiverForwardsRecoveredMembersToItsOwnSideOnly() {
         addMembers(12);
         List<Member> members =
                 IntStream.range(11, 23).mapToObj(PartitionHealTest::refuted).toList();

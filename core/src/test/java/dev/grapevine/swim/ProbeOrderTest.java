@@ -18,20 +18,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ProbeOrderTest {
     private static final int SELF = 0;
-    private static final long TODAY = 1_800_000_000;
+    private static final long START_PERIOD = 1_800_000_000;
 
     /** One member's table, with its own row first. */
     private static final class Node {
         final MemberTable table = new MemberTable();
         final ProbeOrder order;
-        long period = TODAY;
+        long period = START_PERIOD;
 
         Node(int id) {
-            order = new ProbeOrder(table, table.add(member(id), Members.NOW));
+            order = new ProbeOrder(table, table.add(member(id), Members.NO_PROVENANCE));
         }
 
         void addMember(int id) {
-            order.add(table.add(member(id), Members.NOW));
+            order.add(table.add(member(id), Members.NO_PROVENANCE));
         }
 
         int nextRow() {
@@ -46,7 +46,7 @@ class ProbeOrderTest {
     private final Node node = new Node(SELF);
 
     /** Adds members 1 to {@code count}, each in the row of its number. */
-    private void fill(int count) {
+    private void addMembers(int count) {
         for (int i = 1; i <= count; i++) node.addMember(i);
     }
 
@@ -65,14 +65,14 @@ class ProbeOrderTest {
                 if (other != id) member.addMember(other);
                 if (random.nextInt(10) == 0) member.nextRow();
             }
-            member.period = TODAY + size;
+            member.period = START_PERIOD + size;
             member.nextRow();
             nodes.add(member);
         }
         return nodes;
     }
 
-    private static int probedInAPeriod(List<Node> nodes) {
+    private static int distinctTargetsInOnePeriod(List<Node> nodes) {
         return (int) nodes.stream().map(Node::next).distinct().count();
     }
 
@@ -85,18 +85,18 @@ class ProbeOrderTest {
     @ValueSource(ints = {2, 3, 4, 17, 100})
     void everyMemberIsProbedInEachPeriod(int size) {
         List<Node> nodes = cluster(size, random(size));
-        for (int i = 0; i < 3 * size; i++) assertThat(probedInAPeriod(nodes)).isEqualTo(size);
+        for (int i = 0; i < 3 * size; i++) assertThat(distinctTargetsInOnePeriod(nodes)).isEqualTo(size);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void wrongClocksAreNoWorseThanChance(long seed) {
+    void coverageWithSkewedClocksIsNoWorseThanRandom(long seed) {
         RandomGenerator random = random(seed);
         List<Node> nodes = cluster(100, random);
         for (Node member : nodes) member.period += random.nextInt(-3_600, 3_600);
         int probed = 0;
-        for (int i = 0; i < 100; i++) probed += probedInAPeriod(nodes);
-        assertThat(probed).isGreaterThan(6_200); // 1 - 1/e of 10,000, with a deviation of 31
+        for (int i = 0; i < 100; i++) probed += distinctTargetsInOnePeriod(nodes);
+        assertThat(probed).isGreaterThan(6_200); // random targets would cover 1 - 1/e of 10,000, with a standard deviation of 31
     }
 
     @Test
@@ -117,26 +117,27 @@ class ProbeOrderTest {
 
     @ParameterizedTest(name = "{0} periods between probes")
     @ValueSource(ints = {1, 0, 2, 5, -1})
-    void aNodeGetsToEachMemberWithinTwoRoundsAtAnyPace(int pace) {
+    void eachMemberIsProbedWithinTwoRoundsAtAnyProbeRate(int periodsPerProbe) {
         int n = 20;
-        fill(n);
-        int[] last = new int[n + 1];
-        int worst = 0;
+        addMembers(n);
+        int[] lastProbed = new int[n + 1];
+        int maxGap = 0;
         node.nextRow();
         for (int probe = 1; probe <= 200 * n; probe++) {
-            int row = node.order.next(node.period + (long) probe * pace);
-            worst = Math.max(worst, probe - last[row]);
-            last[row] = probe;
+            int row = node.order.next(node.period + (long) probe * periodsPerProbe);
+            maxGap = Math.max(maxGap, probe - lastProbed[row]);
+            lastProbed[row] = probe;
         }
-        for (int row = 1; row <= n; row++) assertThat(last[row]).isGreaterThan(198 * n);
-        // Theory §2.1: at most 2n-1 periods. With this many rounds the worst case comes near that.
-        if (pace == 1) assertThat(worst).isBetween(n + n / 2, 2 * n - 1);
-        else assertThat(worst).isEqualTo(n);
+        for (int row = 1; row <= n; row++) assertThat(lastProbed[row]).isGreaterThan(198 * n);
+        // Randomized round-robin probes each member at least every 2n-1 periods. Over this many rounds, the longest gap
+        // comes close to that.
+        if (periodsPerProbe == 1) assertThat(maxGap).isBetween(n + n / 2, 2 * n - 1);
+        else assertThat(maxGap).isEqualTo(n);
     }
 
     @Test
     void roundRobinRepeatsNoMemberWhileOthersFail() {
-        fill(20);
+        addMembers(20);
         Set<Integer> probed = new HashSet<>();
         for (int i = 0; i < 20; i++) {
             int row = node.order.nextOnRing();
@@ -148,7 +149,7 @@ class ProbeOrderTest {
 
     @Test
     void failedMembersAreSkippedUntilTheyReturn() {
-        fill(6);
+        addMembers(6);
         node.nextRow();
         for (int i = 1; i <= 3; i++) setStatus(i, Status.FAILED, 0);
         setStatus(4, Status.SUSPECT, 0);
@@ -167,7 +168,7 @@ class ProbeOrderTest {
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void removingAMemberKeepsAllOthersInTheOrder(long seed) {
         RandomGenerator random = random(seed);
-        fill(30);
+        addMembers(30);
         Set<String> remaining = new HashSet<>();
         for (int i = 1; i <= 30; i++) remaining.add("n" + i);
         for (int i = 0; i < 25; i++) {

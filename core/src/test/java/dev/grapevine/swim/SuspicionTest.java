@@ -23,7 +23,7 @@ class SuspicionTest {
     }
 
     @Test
-    void theShortestTimeHoldsWithoutPossibleConfirmers() {
+    void theMinTimeoutAppliesWithoutPossibleConfirmers() {
         assertThat(Suspicion.timeoutNanos(0, 0, MIN, MAX)).isEqualTo(MIN);
     }
 
@@ -50,14 +50,14 @@ class SuspicionTest {
 
     @Test
     void aSuspicionKeepsOnlyTheLastProbesThatFitInAFailureReport() {
-        List<Observation> many = java.util.stream.LongStream.range(0, 18)
+        List<Observation> observations = java.util.stream.LongStream.range(0, 18)
                 .mapToObj(i -> new Observation("a", ProbeType.UDP, "", ProbeResult.TIMEOUT, i, 1))
                 .toList();
-        Suspicion suspicion = new Suspicion("a", 0, many);
-        assertThat(suspicion.observations).isEqualTo(many.subList(12, 18));
-        suspicion.addObservations(many.subList(0, 1));
+        Suspicion suspicion = new Suspicion("a", 0, observations);
+        assertThat(suspicion.observations).isEqualTo(observations.subList(12, 18));
+        suspicion.addObservations(observations.subList(0, 1));
         assertThat(suspicion.observations)
                 .hasSize(Message.FailureReport.MAX_PROBES)
-                .endsWith(many.getFirst());
+                .endsWith(observations.getFirst());
     }
 }

@@ -16,15 +16,15 @@ class UpdateQueueTest {
         return new Update.Alive(member(id, 1000, incarnation, Status.ALIVE), 0);
     }
 
-    private List<String> drain(int budgetBytes, int transmissions) {
+    private List<String> drain(int maxUpdates, int retransmitLimit) {
         List<String> drained = new ArrayList<>();
         int count = queue.drain(
                 update -> {
-                    if (drained.size() == budgetBytes) return false;
+                    if (drained.size() == maxUpdates) return false;
                     drained.add(update.name());
                     return true;
                 },
-                transmissions);
+                retransmitLimit);
         assertThat(count).isEqualTo(drained.size());
         return drained;
     }
@@ -39,7 +39,7 @@ class UpdateQueueTest {
     }
 
     @Test
-    void anUpdateIsPackedOnceAPacketAndDroppedAfterItsTransmissions() {
+    void anUpdateIsSentOncePerPacketAndDroppedAtTheRetransmitLimit() {
         queue.add(alive(1, 0));
         assertThat(drain(9, 3)).containsExactly("n1");
         assertThat(drain(9, 3)).containsExactly("n1");

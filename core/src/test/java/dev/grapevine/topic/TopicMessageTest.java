@@ -65,10 +65,10 @@ class TopicMessageTest {
     @Test
     void everyMessageIsReadAsWritten() {
         for (TopicMessage sample : SAMPLES) {
-            ByteBuffer read = ByteBuffer.wrap(bytes(sample));
-            TopicMessage decoded = TopicMessage.decode(read);
+            ByteBuffer buffer = ByteBuffer.wrap(bytes(sample));
+            TopicMessage decoded = TopicMessage.decode(buffer);
             assertThat(decoded).usingRecursiveComparison().isEqualTo(sample);
-            assertThat(read.hasRemaining()).isFalse();
+            assertThat(buffer.hasRemaining()).isFalse();
         }
     }
 
@@ -98,11 +98,11 @@ class TopicMessageTest {
             else
                 for (int flips = 1 + random.nextInt(3); flips > 0; flips--)
                     bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
-            ByteBuffer read = ByteBuffer.wrap(bytes);
+            ByteBuffer buffer = ByteBuffer.wrap(bytes);
             try {
-                TopicMessage message = TopicMessage.decode(read);
-                int used = read.position();
-                assertThat(bytes(message)).hasSizeLessThanOrEqualTo(used);
+                TopicMessage message = TopicMessage.decode(buffer);
+                int consumedBytes = buffer.position();
+                assertThat(bytes(message)).hasSizeLessThanOrEqualTo(consumedBytes);
                 valid++;
             } catch (MalformedPacketException malformed) {
                 assertThat(malformed.getStackTrace()).isEmpty();
@@ -113,8 +113,8 @@ class TopicMessageTest {
 
     @Test
     void aFewBytesCannotAnnounceTooManyMessages() {
-        Available many = new Available(1, 5000, 0, 4000);
-        byte[] bytes = bytes(new TopicMessage.Announce(Urgency.LAZY, List.of(many, many)));
+        Available largeRange = new Available(1, 5000, 0, 4000);
+        byte[] bytes = bytes(new TopicMessage.Announce(Urgency.LAZY, List.of(largeRange, largeRange)));
         assertThatThrownBy(() -> TopicMessage.decode(ByteBuffer.wrap(bytes)))
                 .isInstanceOf(MalformedPacketException.class);
     }

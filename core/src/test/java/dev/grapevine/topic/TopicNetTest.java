@@ -59,12 +59,12 @@ class TopicNetTest {
 
     private List<Delivered> delivered(int node) {
         List<Delivered> delivered = new ArrayList<>();
-        for (ProtocolNet.Published item : net.events())
-            if (item.node() == node && item.event() instanceof Delivered message) delivered.add(message);
+        for (ProtocolNet.Published published : net.events())
+            if (published.node() == node && published.event() instanceof Delivered message) delivered.add(message);
         return delivered;
     }
 
-    private static byte[] numbered(int number, int size) {
+    private static byte[] patternBytes(int number, int size) {
         byte[] bytes = new byte[size];
         for (int i = 0; i < size; i += 997) bytes[i] = (byte) (number + i / 997);
         return bytes;
@@ -78,7 +78,7 @@ class TopicNetTest {
             net.run(10 * SECOND);
             net.restart(i);
         }
-        net.pause(7, HOUR); // its copies are older than it knows
+        net.pause(7, HOUR); // it cannot see how much its stored messages aged during the pause
         net.run(HOUR + 600 * SECOND);
         for (int i = 2; i < 20; i++) net.restart(i);
         net.run(HOUR);
@@ -120,20 +120,20 @@ class TopicNetTest {
         net.run(20 * SECOND);
         for (int i = 0; i < after; i++) publish(0, "t", guarantee, new byte[3]);
         net.run(30 * SECOND);
-        Set<Long> all = new LinkedHashSet<>();
-        for (Delivered item : delivered(4)) assertThat(all.add(item.sequence())).isTrue();
-        assertThat(all.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
-        for (ProtocolNet.Published item : net.events())
-            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
-                assertThat(item.node()).isEqualTo(4);
+        Set<Long> accountedFor = new LinkedHashSet<>();
+        for (Delivered published : delivered(4)) assertThat(accountedFor.add(published.sequence())).isTrue();
+        assertThat(accountedFor.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
+        for (ProtocolNet.Published published : net.events())
+            if (published.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
+                assertThat(published.node()).isEqualTo(4);
                 for (long lost = first; lost <= last; lost++)
-                    assertThat(all.add(lost)).isTrue();
+                    assertThat(accountedFor.add(lost)).isTrue();
             }
-        assertThat(all).hasSize(before + 10 + after);
+        assertThat(accountedFor).hasSize(before + 10 + after);
         net.events().clear();
         net.add();
         net.run(20 * SECOND);
-        assertThat(net.events()).as("a newcomer lost nothing").noneMatch(item -> item.event() instanceof Lost);
+        assertThat(net.events()).as("a new member reports no loss").noneMatch(published -> published.event() instanceof Lost);
     }
 
     @ParameterizedTest
@@ -142,26 +142,26 @@ class TopicNetTest {
         int nodes = TestRuns.size(10, 20);
         start(nodes);
         net.loss(0.05);
-        publish(0, "files", guarantee, numbered(0, 10));
+        publish(0, "files", guarantee, patternBytes(0, 10));
         net.run(SECOND);
         for (int i = 1; i <= 6; i++) {
-            publish(0, "files", guarantee, numbered(i, i % 2 == 0 ? 5_000_000 : 100));
+            publish(0, "files", guarantee, patternBytes(i, i % 2 == 0 ? 5_000_000 : 100));
             net.run(100 * MS);
             if (i == 4) net.crash(9);
         }
         net.run(20 * SECOND);
-        int late = net.add();
+        int lateJoiner = net.add();
         net.run(10 * SECOND);
-        for (int node = 0; node <= late; node++) {
-            if (!net.isUp(node) || node == late && !guarantee.isReliable()) continue;
+        for (int node = 0; node <= lateJoiner; node++) {
+            if (!net.isUp(node) || node == lateJoiner && !guarantee.isReliable()) continue;
             Map<Long, byte[]> received = new LinkedHashMap<>();
-            for (Delivered item : delivered(node))
-                assertThat(received.put(item.sequence(), item.bytes())).isNull();
+            for (Delivered published : delivered(node))
+                assertThat(received.put(published.sequence(), published.bytes())).isNull();
             assertThat(received).as("node %s", node).hasSize(7);
             if (guarantee == Guarantee.FIFO)
                 assertThat(List.copyOf(received.keySet())).isSorted();
             received.forEach((sequence, bytes) -> assertThat(
-                            Arrays.mismatch(bytes, numbered((int) (sequence - 1), bytes.length)))
+                            Arrays.mismatch(bytes, patternBytes((int) (sequence - 1), bytes.length)))
                     .as("first wrong byte of message %d", sequence)
                     .isEqualTo(-1));
         }
@@ -169,23 +169,23 @@ class TopicNetTest {
     }
 
     @Test
-    void aLargeMessageWithoutAHolderIsReportedAsLost() {
+    void aLargeMessageThatNoNodeStoresIsReportedAsLost() {
         start(3);
-        publish(0, "files", Guarantee.FIFO, numbered(0, 10));
+        publish(0, "files", Guarantee.FIFO, patternBytes(0, 10));
         net.run(SECOND);
         net.partition(0, 0, 1);
-        publish(0, "files", Guarantee.FIFO, numbered(1, 60_000_000));
+        publish(0, "files", Guarantee.FIFO, patternBytes(1, 60_000_000));
         net.run(5 * SECOND);
-        publish(0, "files", Guarantee.FIFO, numbered(2, 60_000_000)); // the memory does not hold both
-        publish(0, "files", Guarantee.FIFO, numbered(3, 10));
+        publish(0, "files", Guarantee.FIFO, patternBytes(2, 60_000_000)); // the message store cannot hold both
+        publish(0, "files", Guarantee.FIFO, patternBytes(3, 10));
         net.run(5 * SECOND);
         net.heal();
         net.run(20 * SECOND);
         assertThat(delivered(1)).extracting(Delivered::sequence).containsExactly(1L, 2L, 3L, 4L);
         assertThat(delivered(2)).extracting(Delivered::sequence).containsExactly(1L, 3L, 4L);
         assertThat(net.events())
-                .filteredOn(item -> item.event() instanceof Lost(PublisherId publisherId, long first, long last)
-                        && item.node() == 2
+                .filteredOn(published -> published.event() instanceof Lost(PublisherId publisherId, long first, long last)
+                        && published.node() == 2
                         && first == 2
                         && last == 2)
                 .hasSize(1);
@@ -200,16 +200,16 @@ class TopicNetTest {
         net.inject(0, new Input.MembershipChanged<>(new SelfChanged(self.withAddress(Address.loopback(9), 1), self)));
         publish(0, "t", Guarantee.RELIABLE, new byte[2]);
         net.run(SECOND);
-        for (int i = 0; i < 400; i++) publish(0, "t", Guarantee.RELIABLE, new byte[3]); // some wait
+        for (int i = 0; i < 400; i++) publish(0, "t", Guarantee.RELIABLE, new byte[3]); // some are queued
         Member nextGeneration = new Member(self.name(), 7, 0, Status.ALIVE, self.address(), self.tags(), 1, 1);
         net.inject(0, new Input.MembershipChanged<>(new SelfChanged(nextGeneration, self)));
         publish(0, "t", Guarantee.RELIABLE, new byte[4]);
         net.run(10 * SECOND);
         for (int node = 0; node < 3; node++) {
             assertThat(delivered(node)).hasSize(403).doesNotHaveDuplicates();
-            Set<String> names = new LinkedHashSet<>();
-            for (Delivered item : delivered(node)) names.add(item.publisher() + " " + item.sequence());
-            assertThat(names).hasSize(403);
+            Set<String> messageIds = new LinkedHashSet<>();
+            for (Delivered published : delivered(node)) messageIds.add(published.publisher() + " " + published.sequence());
+            assertThat(messageIds).hasSize(403);
         }
         assertThat(delivered(1).getLast().publisher().generation()).isEqualTo(7);
     }
@@ -221,13 +221,13 @@ class TopicNetTest {
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
         net.run(700 * SECOND);
         assertThat(net.events())
-                .filteredOn(item -> item.node() == 2)
+                .filteredOn(published -> published.node() == 2)
                 .singleElement()
-                .satisfies(item -> assertThat(item.event()).isInstanceOf(Lost.class));
+                .satisfies(published -> assertThat(published.event()).isInstanceOf(Lost.class));
     }
 
     @Test
-    void responsesInTheFirstSecondAfterASuspendProveALoss() {
+    void goneResponsesRightAfterASuspendAreReportedAsLoss() {
         start(3);
         net.suspend(2, 600 * SECOND);
         net.run(601 * SECOND);
@@ -280,7 +280,7 @@ class TopicNetTest {
     }
 
     @Test
-    void messagesThatExpireWhileAMemberJoinsAreNoLossForIt() {
+    void messagesThatExpireWhileAMemberJoinsAreNotReportedAsLost() {
         start(3);
         PublisherId publisherId = new PublisherId("t", "gone", 1, Guarantee.FIFO, MINUTE_MILLIS);
         var second = new TopicMessage.Payload(
@@ -294,7 +294,7 @@ class TopicNetTest {
     /** A forward clock step looks like a host suspend until the clock is corrected. */
     @ParameterizedTest
     @ValueSource(ints = {48, -48})
-    void aWrongClockOfTheOnlyHolderHidesNoLoss(int hours) {
+    void aLossIsReportedDespiteAWrongClockOnTheOnlyHolder(int hours) {
         start(3);
         net.partition(0, 1, 1);
         publish(0, "before", Guarantee.RELIABLE, new byte[3]);
@@ -328,7 +328,7 @@ class TopicNetTest {
     }
 
     @Test
-    void aPermanentForwardClockStepHidesNoLoss() {
+    void aLossIsReportedDespiteAPermanentForwardClockStep() {
         start(3);
         net.partition(0, 1, 1);
         publish(0, "t", Guarantee.RELIABLE, new byte[3]);
@@ -341,31 +341,31 @@ class TopicNetTest {
     }
 
     /** Node 1 acks or publishes the message and dies. Node 0 is then the only holder, so only its clock matters. */
-    @ParameterizedTest(name = "published by {0}, {1} s before the others miss two members, retained for {2} min")
+    @ParameterizedTest(name = "published by {0}, {1} s before the partition is detected, retained for {2} min")
     @CsvSource({"0, 0, 1", "1, 0, 1", "0, 5, 1", "0, 0, 600"})
-    void aClockThatGoesForwardAtTheLastHolderHidesNoLoss(int publisher, int unnoticedSeconds, int retentionMinutes) {
+    void aLossIsReportedDespiteAForwardClockStepOnTheLastHolder(int publisher, int undetectedSeconds, int retentionMinutes) {
         start(4);
         net.packetFilter((from, to) -> from / 2 == to / 2);
-        if (unnoticedSeconds == 0) net.partition(0, 0, 1, 1);
+        if (undetectedSeconds == 0) net.partition(0, 0, 1, 1);
         net.run(SECOND);
         net.submit(
                 publisher,
                 new TopicCommand.Publish("t", Guarantee.RELIABLE, retentionMinutes * MINUTE_MILLIS, new byte[3]));
-        net.run(unnoticedSeconds * SECOND);
+        net.run(undetectedSeconds * SECOND);
         net.partition(0, 0, 1, 1);
         net.run(5 * SECOND);
         net.crash(1);
         net.skewClock(0, 48 * HOUR / MS);
         net.run(5 * SECOND);
         net.heal();
-        net.run(5 * SECOND); // the first reminders get lost
+        net.run(5 * SECOND); // the first messages after the heal are lost
         net.packetFilter((from, to) -> true);
         net.run(3L * retentionMinutes * MINUTE_MILLIS * MS);
         for (int node = 2; node < 4; node++) assertThat(lost(node)).containsExactly("1..1");
     }
 
     @Test
-    void clocksThatGoForwardBeforeAMemberHasCaughtUpHideNoLoss() {
+    void aLossIsReportedDespiteForwardClockStepsDuringCatchUp() {
         start(3);
         net.partition(0, 0, 1);
         net.run(SECOND);
@@ -452,7 +452,7 @@ class TopicNetTest {
         var response = new TopicMessage.Payload(
                 publisherId.key(), publisherId, 5, 0, 120 * MINUTE_MILLIS, true, new byte[3], null);
         for (int i = 0; i < 3; i++) {
-            assertThat(lost(2)).isEmpty(); // a single odd packet does no harm
+            assertThat(lost(2)).isEmpty(); // a single such packet is ignored
             net.inject(2, new Input.Received<>(net.address(0), response));
         }
         assertThat(lost(2)).containsExactly("1..5");
@@ -475,33 +475,33 @@ class TopicNetTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void newNeighborsOfAPartialViewAreNoHealedPartition(boolean partialView) {
+    void newNeighborsInAPartialViewAreNotMistakenForAHealedPartition(boolean partialView) {
         var net = net(partialView);
         net.add(4);
         net.run(30 * HOUR);
         for (int i = 2; i < 4; i++) {
-            Member member = net.context(i).self(); // it has run all the time
+            Member member = net.context(i).self(); // it has been running since the start
             Evidence evidence =
                     new Evidence(0, Status.ALIVE, 0, member.name(), List.of(), List.of(), 0, null, 0, "it joined");
             net.inject(0, new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member, null, evidence)));
         }
-        assertThat(net.events().stream().filter(item -> item.event() instanceof TopicEvent.Missed))
+        assertThat(net.events().stream().filter(published -> published.event() instanceof TopicEvent.Missed))
                 .hasSize(partialView ? 0 : 1);
     }
 
     private List<String> lost(int node) {
         List<String> lost = new ArrayList<>();
-        for (var item : net.events()) {
-            if (item.node() != node) continue;
-            if (item.event() instanceof Lost(PublisherId publisherId, long first, long last))
+        for (var published : net.events()) {
+            if (published.node() != node) continue;
+            if (published.event() instanceof Lost(PublisherId publisherId, long first, long last))
                 lost.add(first + ".." + last);
-            if (item.event() instanceof TopicEvent.Missed) lost.add("unknown");
+            if (published.event() instanceof TopicEvent.Missed) lost.add("unknown");
         }
         return lost;
     }
 
     @Test
-    void aClusterIsSilentOnceItsMessagesHaveExpiredWhateverHappenedToTheirPublishers() {
+    void trafficStopsOnceAllMessagesHaveExpiredDespitePublisherFaults() {
         start(6);
         for (int i = 0; i < 60; i++) {
             publish(i % 6, "t" + i % 2, i % 3 == 0 ? Guarantee.FIFO : Guarantee.RELIABLE, new byte[9]);
@@ -567,12 +567,12 @@ class TopicNetTest {
         assertThat(small.node(3).context.logs.size()).isLessThan(topics / 2);
         assertThat(small.events())
                 .hasSize(4 * topics)
-                .allSatisfy(item -> assertThat(item.event()).isInstanceOf(Delivered.class));
+                .allSatisfy(published -> assertThat(published.event()).isInstanceOf(Delivered.class));
         long before = small.bytes();
         int seconds = TestRuns.size(600, 3_600);
         small.run(seconds * SECOND);
         assertThat((small.bytes() - before) / seconds / 4)
-                .as("bytes a second and node")
+                .as("bytes per second per node")
                 .isLessThan(200);
     }
 
@@ -589,7 +589,7 @@ class TopicNetTest {
     }
 
     @Test
-    void membersThatReceiveNothingForASecondHaveAWholeBurstASecondLater() {
+    void membersCatchUpOnABurstWithinASecondOfABlackout() {
         start(20);
         assertThat(burst(5_000, 0)).isLessThan(SECOND / 2);
         net.packetFilter((from, to) -> to != 7 && to != 11);
@@ -604,7 +604,10 @@ class TopicNetTest {
         assertThat(burst(5_000, 0)).isLessThan(3 * losslessNanos);
     }
 
-    /** Publishes that many messages at once and returns the time until all nodes have them. */
+    /**
+     * Publishes {@code messages} messages at once and returns the time until all nodes have them. The packet filter is
+     * removed after {@code blackoutNanos}.
+     */
     private long burst(int messages, long blackoutNanos) {
         long begin = net.nowNanos();
         long before = net.node(0).metrics().published();

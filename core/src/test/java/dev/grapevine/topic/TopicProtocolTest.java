@@ -35,8 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests one input at a time on a node "a" with three neighbors B, C and D. Times are multiples of a round trip of 2
- * ms: ack 10, retry 50, lazy 100 ms.
+ * Tests one input at a time on a node "a" with three neighbors B, C and D. The timers derive from a round trip of 2 ms:
+ * ack delay 10 ms, retry 50 ms, lazy announcement 100 ms.
  */
 class TopicProtocolTest {
     private static final long MS = 1_000_000;
@@ -46,9 +46,9 @@ class TopicProtocolTest {
     private static final Address C = Address.loopback(3);
     private static final Address D = Address.loopback(4);
     private static final byte[] BYTES = {1, 2, 3};
-    private static final PublisherId OTHER = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
+    private static final PublisherId REMOTE = new PublisherId("t", "o", 9, Guarantee.RELIABLE, 60_000);
     private static final PublisherId LOCAL = new PublisherId("t", "a", 1, Guarantee.RELIABLE, 60_000);
-    private static final long KEY = OTHER.key();
+    private static final long KEY = REMOTE.key();
 
     /** A protocol context with a fixed time and member count. */
     private record FixedContext(long nowNanos, int liveMembers) implements ProtocolContext {
@@ -92,14 +92,14 @@ class TopicProtocolTest {
 
     @BeforeEach
     void threeNeighbors() {
-        for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, 0);
+        for (Address peer : List.of(B, C, D)) setNeighborStatus(peer, Status.ALIVE, 0);
     }
 
     private static Member member(Address address, Status status) {
         return new Member(address.toString(), 1, 0, status, address, Tags.NONE, 1, 1);
     }
 
-    private List<Effect<TopicMessage>> link(Address peer, Status status, long nowNanos) {
+    private List<Effect<TopicMessage>> setNeighborStatus(Address peer, Status status, long nowNanos) {
         Evidence evidence = new Evidence(nowNanos, status, 0, "", List.of(), List.of(), 0, null, 0, "");
         return handle(
                 new Input.MembershipChanged<>(new MemberChanged(Kind.JOINED, member(peer, status), null, evidence)),
@@ -162,7 +162,7 @@ class TopicProtocolTest {
     }
 
     private static TopicMessage payload(long sequence, int hops) {
-        return new Payload(OTHER.key(), OTHER, sequence, hops, 0, false, BYTES, null);
+        return new Payload(REMOTE.key(), REMOTE, sequence, hops, 0, false, BYTES, null);
     }
 
     private static TopicMessage announce(Urgency urgency, long sequence, int hops) {
@@ -179,7 +179,7 @@ class TopicProtocolTest {
     }
 
     @Test
-    void theFirstMessageIsAnnouncedAndNotPushedWithoutAPlan() {
+    void theFirstMessageIsAnnouncedAndNotPushedWithoutAPrecomputedTree() {
         TopicMessage offer = new Announce(Urgency.LAZY, List.of(new Available(LOCAL.key(), 1, 0)));
         assertThat(publish(Guarantee.RELIABLE, BYTES, 5))
                 .containsExactly(
@@ -199,8 +199,8 @@ class TopicProtocolTest {
     void anAnnouncedMessageIsRequestedAtOnceByANodeWithoutAParent() {
         assertThat(receive(B, announce(Urgency.LAZY, 1, 0), 1)).containsExactly(send(B, new Want(KEY, 1, 64, true)));
         assertThat(receive(C, announce(Urgency.LAZY, 1, 0), 2)).isEmpty();
-        assertThat(receive(B, requested(OTHER, 1, 0, 0), 3))
-                .containsExactly(delivered(OTHER, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // C has it
+        assertThat(receive(B, requested(REMOTE, 1, 0, 0), 3))
+                .containsExactly(delivered(REMOTE, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // not announced to C, which has it
         assertThat(parent()).isEqualTo(B);
         assertThat(receive(D, announce(Urgency.LAZY, 1, 3), 4)).isEmpty();
     }
@@ -211,7 +211,7 @@ class TopicProtocolTest {
         receive(C, new Want(KEY, 1, 1, true), 2);
         receive(D, new Prune(KEY), 2);
         assertThat(receive(B, payload(2, 0), 2 * MS))
-                .containsExactly(delivered(OTHER, 2, B, 2 * MS), send(C, payload(2, 1)));
+                .containsExactly(delivered(REMOTE, 2, B, 2 * MS), send(C, payload(2, 1)));
         assertThat(receive(D, payload(2, 4), 2 * MS)).containsExactly(send(D, new Prune(KEY)));
         assertThat(tick(11 * MS)).containsExactlyInAnyOrder(send(B, ack(KEY, 2)), send(D, ack(KEY, 2)));
     }
@@ -241,7 +241,7 @@ class TopicProtocolTest {
         tick(11 * MS);
         assertThat(tick(3 + 50 * MS)).contains(send(C, announce(Urgency.ACK_NEEDED, 2, 1)));
         assertThat(receive(C, new Want(KEY, 2, 2, false), 60 * MS))
-                .containsExactly(send(C, requested(OTHER, 2, 1, 59)));
+                .containsExactly(send(C, requested(REMOTE, 2, 1, 59)));
         receive(C, ack(KEY, 2), 61 * MS);
         assertThat(tick(400 * MS)).noneMatch(effect -> effect.toString().contains("ACK_NEEDED"));
     }
@@ -255,11 +255,11 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aGapIsRequestedFromTheParentAfterAMomentForReordering() {
+    void aGapIsRequestedFromTheParentAfterAReorderingDelay() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(4, 0), 1);
         assertThat(tick(1 + 5 * MS)).contains(send(B, new Want(KEY, 2, 3, false)));
-        assertThat(receive(B, requested(OTHER, 2, 0, 0), 7 * MS)).contains(delivered(OTHER, 2, B, 7 * MS));
+        assertThat(receive(B, requested(REMOTE, 2, 0, 0), 7 * MS)).contains(delivered(REMOTE, 2, B, 7 * MS));
     }
 
     @Test
@@ -273,7 +273,7 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aNewcomerRequestsTheHistoryBeforeItDeliversInOrder() {
+    void aNewMemberRequestsEarlierMessagesBeforeItDeliversInOrder() {
         PublisherId fifo = new PublisherId("t", "o", 9, Guarantee.FIFO, 60_000);
         assertThat(receive(B, pushed(fifo, 50), 0))
                 .contains(send(B, new Want(fifo.key(), 1, 49, false)))
@@ -289,34 +289,34 @@ class TopicProtocolTest {
     void anExpiredMessageIsReportedAsLostUnlessItIsOlderThanThisNode() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(10, 0), 2 * MINUTE);
-        assertThat(receive(B, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE + 1)).contains(lost(OTHER, 2, 9));
+        assertThat(receive(B, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE + 1)).contains(lost(REMOTE, 2, 9));
         PublisherId earlier = new PublisherId("u", "o", 9, Guarantee.RELIABLE, 60_000);
         receive(B, pushed(earlier, 5), 3 * MINUTE);
         assertThat(receive(B, new Gone(earlier, 4, 200_000, 0), 3 * MINUTE + 1))
                 .noneMatch(effect -> effect.toString().contains("Lost"));
-        PublisherId unclear =
+        PublisherId uncertainAge =
                 new PublisherId("v", "o", 9, Guarantee.RELIABLE, 60_000); // B's clock was stepped, or B was suspended
-        receive(B, pushed(unclear, 5), 3 * MINUTE + 2);
-        assertThat(receive(B, new Gone(unclear, 4, 70_000, 500_000), 3 * MINUTE + 3))
-                .contains(lost(unclear, 1, 4));
+        receive(B, pushed(uncertainAge, 5), 3 * MINUTE + 2);
+        assertThat(receive(B, new Gone(uncertainAge, 4, 70_000, 500_000), 3 * MINUTE + 3))
+                .contains(lost(uncertainAge, 1, 4));
     }
 
     /** The member's clock was stepped forward by an hour, so it treated all messages as expired. */
     @Test
-    void aWrongClockOfOneMemberHidesNoMessageThatOthersHave() {
+    void aMessageIsDeliveredAlthoughAMemberWithAWrongClockReportsItGone() {
         receive(B, payload(1, 0), 0);
         receive(B, payload(3, 0), 10_000 * MS);
-        assertThat(receive(C, new Gone(OTHER, 2, 5_000, 3_600_000), 10_001 * MS))
+        assertThat(receive(C, new Gone(REMOTE, 2, 5_000, 3_600_000), 10_001 * MS))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(OTHER, 2, D, 10_002 * MS));
+        assertThat(receive(D, payload(2, 0), 10_002 * MS)).contains(delivered(REMOTE, 2, D, 10_002 * MS));
     }
 
     /** The member was suspended for longer than nodes keep a log, or its clock is wrong. */
     @Test
     void aLossReportedByASuspendedMemberIsPublishedOnce() {
-        Gone gone = new Gone(OTHER, 1, 61_000, 3 * 86_400_000);
+        Gone gone = new Gone(REMOTE, 1, 61_000, 3 * 86_400_000);
         for (int i = 0; i < 2; i++) receive(B, gone, 10 * MINUTE);
-        assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(OTHER, 1, 1));
+        assertThat(receive(B, gone, 10 * MINUTE)).contains(lost(REMOTE, 1, 1));
         tick(10 * MINUTE + 2_000 * MS);
         for (int i = 0; i < 3; i++)
             assertThat(receive(B, gone, 11 * MINUTE)).noneMatch(effect -> effect instanceof Effect.Publish);
@@ -325,36 +325,36 @@ class TopicProtocolTest {
     @Test
     void anUnprovenLossIsAcceptedOnlyIfSeveralPeersAgree() {
         receive(B, payload(1, 0), 0);
-        assertThat(receive(B, new Gone(OTHER, TopicMessage.MAX_SEQUENCE, 61_000, 0), 2 * MINUTE))
+        assertThat(receive(B, new Gone(REMOTE, TopicMessage.MAX_SEQUENCE, 61_000, 0), 2 * MINUTE))
                 .noneMatch(effect -> effect instanceof Effect.Publish);
-        receive(C, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE);
-        assertThat(receive(D, new Gone(OTHER, 9, 61_000, 0), 2 * MINUTE)).contains(lost(OTHER, 2, 9));
-        assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(OTHER, 10, B, 2 * MINUTE));
+        receive(C, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE);
+        assertThat(receive(D, new Gone(REMOTE, 9, 61_000, 0), 2 * MINUTE)).contains(lost(REMOTE, 2, 9));
+        assertThat(receive(B, payload(10, 0), 2 * MINUTE)).contains(delivered(REMOTE, 10, B, 2 * MINUTE));
     }
 
     @Test
-    void falseClaimsOfManyMessagesHideNoLaterOnes() {
+    void forgedGoneMessagesDoNotSuppressLaterMessages() {
         receive(B, payload(1, 0), 0);
         for (Address peer : List.of(B, C, D))
-            receive(peer, new Gone(OTHER, TopicMessage.MAX_SEQUENCE, 61_000, 0), MINUTE);
-        assertThat(receive(B, payload(2, 0), MINUTE + 1)).contains(delivered(OTHER, 2, B, MINUTE + 1));
+            receive(peer, new Gone(REMOTE, TopicMessage.MAX_SEQUENCE, 61_000, 0), MINUTE);
+        assertThat(receive(B, payload(2, 0), MINUTE + 1)).contains(delivered(REMOTE, 2, B, MINUTE + 1));
         assertThat(receive(C, payload(2, 0), MINUTE + 2)).noneMatch(effect -> effect instanceof Effect.Publish);
-        assertThat(receive(B, payload(3, 0), MINUTE + 3)).contains(delivered(OTHER, 3, B, MINUTE + 3));
+        assertThat(receive(B, payload(3, 0), MINUTE + 3)).contains(delivered(REMOTE, 3, B, MINUTE + 3));
     }
 
     @Test
-    void aCopyExpiresWithItsMessageAndIsNeverDeliveredAgain() {
+    void aStoredMessageExpiresAndIsNeverDeliveredAgain() {
         receive(B, payload(1, 0), 0);
         receive(C, new Prune(KEY), 1);
         receive(D, new Prune(KEY), 1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE - 1_000 * MS))
-                .contains(send(C, requested(OTHER, 1, 1, 59_000)));
+                .contains(send(C, requested(REMOTE, 1, 1, 59_000)));
         tick(MINUTE);
         assertThat(receive(C, new Want(KEY, 1, 1, false), MINUTE))
-                .containsExactly(send(C, new Gone(OTHER, 1, 60_000, 0)));
+                .containsExactly(send(C, new Gone(REMOTE, 1, 60_000, 0)));
         // Another member retained it too long, because its host was suspended.
         for (int i = 2; i < 1_000; i++)
-            assertThat(sequences(receive(C, requested(OTHER, 1, 1, 0), i * MINUTE)))
+            assertThat(sequences(receive(C, requested(REMOTE, 1, 1, 0), i * MINUTE)))
                     .isEmpty();
     }
 
@@ -374,7 +374,7 @@ class TopicProtocolTest {
         receive(D, new Prune(KEY), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 2; i <= 600; i++) effects.addAll(receive(B, payload(i, 0), i));
-        effects.addAll(tick(5 * MS)); // the last ones wait for others to share their packet
+        effects.addAll(tick(5 * MS)); // flushes the last batch
         assertThat(effects.stream().filter(effect -> effect.toString().contains("Payload[")))
                 .hasSize(512);
         assertThat(sequences(effects)).hasSize(599);
@@ -384,7 +384,7 @@ class TopicProtocolTest {
     void thePublisherWaitsForTheWindowAndIsRejectedWhenTheQueueIsFull() {
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 0; i < 50_100; i++) effects.addAll(publish(Guarantee.RELIABLE, BYTES, 0));
-        assertThat(completions(effects)).isEqualTo(1); // the first builds the tree
+        assertThat(completions(effects)).isEqualTo(1); // only the first is sent until the tree is built
         assertThat(effects.stream().filter(effect -> effect instanceof Effect.Reject))
                 .hasSize(99);
         assertThat(effects.getLast().toString()).contains("the publish queue is full");
@@ -404,7 +404,7 @@ class TopicProtocolTest {
                         new Effect.Broadcast<>(new Inquire(LOCAL.key(), 1)));
         receive(B, new Report(LOCAL.key(), 1), 11 * MS);
         receive(B, new Report(LOCAL.key(), 1), 11 * MS);
-        receive(C, new Report(LOCAL.key(), 999), 14 * MS); // it cannot have unpublished messages
+        receive(C, new Report(LOCAL.key(), 999), 14 * MS); // capped at the last published sequence number
         assertThat(countDeliveries(15 * MS))
                 .containsExactly(new Effect.Complete<>(8, new TopicCommand.Delivery(1, 3, 4)));
     }
@@ -419,8 +419,8 @@ class TopicProtocolTest {
         assertThat(tick(10_000 * MS)).hasSizeLessThanOrEqualTo(20_000);
         int delivered = 0;
         for (int i = 0; i < 12_000; i++) {
-            PublisherId many = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
-            Payload payload = new Payload(many.key(), many, 1, 0, 0, false, new byte[1000], null);
+            PublisherId publisher = new PublisherId("t" + i, "o", 1, Guarantee.RELIABLE, 60_000);
+            Payload payload = new Payload(publisher.key(), publisher, 1, 0, 0, false, new byte[1000], null);
             delivered += sequences(receive(B, payload, 10_000 * MS + i)).size();
         }
         assertThat(delivered).isEqualTo(12_000);
@@ -429,13 +429,13 @@ class TopicProtocolTest {
     }
 
     @Test
-    void aNodeReplacesADeadParentWithANeighborThatIsNotBelowIt() {
+    void aNodeReplacesADeadParentWithANeighborThatIsNotADescendant() {
         receive(C, new Prune(KEY), 0);
         receive(D, new Prune(KEY), 0);
         receive(B, payload(1, 3), 0);
-        receive(C, announce(Urgency.LAZY, 1, 5), 1); // further from the publisher than this node: may be below it
+        receive(C, announce(Urgency.LAZY, 1, 5), 1); // more hops from the publisher than this node, so it may be a descendant
         receive(D, announce(Urgency.LAZY, 1, 3), 2);
-        assertThat(link(B, Status.FAILED, 3))
+        assertThat(setNeighborStatus(B, Status.FAILED, 3))
                 .contains(send(D, new Want(KEY, 2, 65, true)))
                 .noneMatch(effect -> effect.toString().contains("to=" + C));
     }
@@ -474,13 +474,13 @@ class TopicProtocolTest {
 
     @Test
     void aBestEffortPublisherWaitsForOccasionalAcks() {
-        PublisherId own = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
+        PublisherId publisher = new PublisherId("t", "a", 1, Guarantee.BEST_EFFORT, 0);
         publish(Guarantee.BEST_EFFORT, BYTES, 0);
-        receive(B, new Want(own.key(), 1, 1, true), 0);
+        receive(B, new Want(publisher.key(), 1, 1, true), 0);
         List<Effect<TopicMessage>> effects = new ArrayList<>();
         for (int i = 0; i < 400; i++) effects.addAll(publish(Guarantee.BEST_EFFORT, BYTES, 1));
         assertThat(completions(effects)).isEqualTo(256);
-        assertThat(completions(receive(B, ack(own.key(), 9), 2))).isEqualTo(8);
+        assertThat(completions(receive(B, ack(publisher.key(), 9), 2))).isEqualTo(8);
         // Unacked messages eventually leave the window, so a publisher never blocks indefinitely.
         assertThat(tick(401 * MS))
                 .noneMatch(effect -> effect.toString().contains("ACK_NEEDED"))
@@ -501,13 +501,13 @@ class TopicProtocolTest {
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 8 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
-        assertThat(receive(C, new Want(KEY, 1, 1, false), 30 * MS)).contains(send(C, requested(OTHER, 1, 1, 30)));
+        assertThat(receive(C, new Want(KEY, 1, 1, false), 30 * MS)).contains(send(C, requested(REMOTE, 1, 1, 30)));
     }
 
     @Test
     void aLargeMessageIsSentOnceForManyRequestsUnlessItsStreamBreaks() {
         byte[] large = new byte[100_000];
-        receive(B, new Payload(OTHER.key(), OTHER, 1, 0, 0, false, large, null), 0);
+        receive(B, new Payload(REMOTE.key(), REMOTE, 1, 0, 0, false, large, null), 0);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 1)).hasSize(1);
         assertThat(receive(C, new Want(KEY, 1, 1, false), 2_000 * MS))
                 .noneMatch(effect -> effect.toString().contains("Payload"));
@@ -522,8 +522,8 @@ class TopicProtocolTest {
         receive(C, announce(Urgency.LAZY, 2, 0), 0);
         receive(
                 B,
-                new Payload(OTHER.key(), OTHER, 2, 0, 0, false, new byte[2_000], null),
-                300 * MS); // this long by stream
+                new Payload(REMOTE.key(), REMOTE, 2, 0, 0, false, new byte[2_000], null),
+                300 * MS); // a payload over TCP arrives 300 ms after its announcement
         receive(C, announce(Urgency.LAZY, 3, 0), 301 * MS);
         assertThat(tick(900 * MS)).noneMatch(effect -> effect.toString().contains("Want"));
         assertThat(tick(1_302 * MS)).contains(send(C, new Want(KEY, 3, 3, false)));
@@ -546,7 +546,7 @@ class TopicProtocolTest {
         assertThat(receive(C, payload(1, 0), 1)).contains(send(C, new Prune(KEY)));
         assertThat(receive(C, payload(2, 0), 2))
                 .noneMatch(effect -> effect.toString().contains("Prune"));
-        assertThat(parent()).isEqualTo(B); // or no peer would push any more
+        assertThat(parent()).isEqualTo(B); // otherwise both links would be pruned
         receive(C, payload(3, 0), 100 * MS); // the prune was lost, so C continues to push
         assertThat(parent()).isEqualTo(C);
     }
@@ -559,17 +559,17 @@ class TopicProtocolTest {
 
     @Test
     void aClockJumpCausesNoDuplicateDelivery() {
-        assertThat(receive(B, payload(1, 0), 0)).contains(delivered(OTHER, 1, B, 0));
+        assertThat(receive(B, payload(1, 0), 0)).contains(delivered(REMOTE, 1, B, 0));
         handle(new Input.ClockJumped<>(3 * 86_400_000L * MS), 61_000 * MS);
         tick(63_000 * MS);
         assertThat(receive(C, payload(1, 0), 64_000 * MS)).noneMatch(effect -> effect instanceof Effect.Publish);
     }
 
     @Test
-    void anEarlyMemberRequestsTheBestEffortMessagesBeforeItsFirstUpToItsOwnStart() {
+    void aNewMemberBackfillsBestEffortMessagesPublishedSinceItsStart() {
         long start = 10_000 * MS;
         node = new TopicProtocol("a", 1, new TopicSettings(2 * MS, 2 << 20, 86_400_000L * MS, true));
-        for (Address peer : List.of(B, C, D)) link(peer, Status.ALIVE, start);
+        for (Address peer : List.of(B, C, D)) setNeighborStatus(peer, Status.ALIVE, start);
         assertThat(receive(B, bestEffort(99), start + 2_000 * MS))
                 .contains(delivered(BEST_EFFORT, 99, B, start + 2_000 * MS));
         long key = BEST_EFFORT.key();

@@ -27,7 +27,7 @@ class ContentTransferTest {
     private static final long MS = 1_000_000;
     private static final long BUDGET = 64 << 20;
 
-    private record Arrival(long at, long order, int from, int to, TransferMessage message) {}
+    private record Arrival(long atNanos, long order, int from, int to, TransferMessage message) {}
 
     /** Tampers with a node's messages; returns null to drop one. */
     private interface Tamperer {
@@ -60,7 +60,7 @@ class ContentTransferTest {
     private static final class Net {
         final List<Node> nodes = new ArrayList<>();
         final PriorityQueue<Arrival> queue = new PriorityQueue<>(
-                (a, b) -> a.at() != b.at() ? Long.compare(a.at(), b.at()) : Long.compare(a.order(), b.order()));
+                (a, b) -> a.atNanos() != b.atNanos() ? Long.compare(a.atNanos(), b.atNanos()) : Long.compare(a.order(), b.order()));
         Tamperer tamperer = (from, message) -> message;
         final int[] chunksSent;
         final List<Integer> requestedFrom = new ArrayList<>();
@@ -86,7 +86,7 @@ class ContentTransferTest {
         void perform(int index) {
             Node node = nodes.get(index);
             handleEffects(index, node);
-            node.transfers.serve(Long.MAX_VALUE, now); // afterwards, so that new chunks are sent on too
+            node.transfers.serve(Long.MAX_VALUE, now); // after handling effects, so that chunks that just arrived are forwarded too
             handleEffects(index, node);
         }
 
@@ -115,23 +115,23 @@ class ContentTransferTest {
         void run(long nanos) {
             long end = now + nanos;
             while (true) {
-                long next = queue.isEmpty() ? Long.MAX_VALUE : queue.peek().at();
-                int due = -1;
+                long next = queue.isEmpty() ? Long.MAX_VALUE : queue.peek().atNanos();
+                int dueNode = -1;
                 for (int i = 0; i < nodes.size(); i++)
                     if (nodes.get(i).transfers.nextDeadlineNanos() < next) {
                         next = nodes.get(i).transfers.nextDeadlineNanos();
-                        due = i;
+                        dueNode = i;
                     }
                 if (next > end) break;
                 now = Math.max(now, next);
-                if (due >= 0) {
-                    nodes.get(due).transfers.tick(now);
+                if (dueNode >= 0) {
+                    nodes.get(dueNode).transfers.tick(now);
                 } else {
                     Arrival arrival = queue.remove();
-                    due = arrival.to();
-                    nodes.get(due).transfers.onMessage(address(arrival.from()), arrival.message(), now);
+                    dueNode = arrival.to();
+                    nodes.get(dueNode).transfers.onMessage(address(arrival.from()), arrival.message(), now);
                 }
-                perform(due);
+                perform(dueNode);
             }
             now = end;
         }
@@ -174,7 +174,7 @@ class ContentTransferTest {
         Net net = new Net(5);
         byte[] bytes = bytes(size, 1);
         Content content = put(net, 0, bytes);
-        for (int i = 1; i < 5; i++) net.fetch(i, content, i - 1); // all but the first ask a node without any chunk
+        for (int i = 1; i < 5; i++) net.fetch(i, content, i - 1); // all but node 1 fetch from a node that has no chunk yet
         net.run(1_000 * MS);
         for (int i = 1; i < 5; i++) net.assertHas(i, bytes);
         assertThat(net.chunksSent()).isEqualTo(4 * content.id().chunks());
@@ -237,7 +237,7 @@ class ContentTransferTest {
     }
 
     @Test
-    void aNearerHolderTakesOverEvenIfItIsNamedLater() {
+    void aNearerHolderTakesOverEvenIfItIsAddedLater() {
         Net net = new Net(4);
         byte[] bytes = bytes(40 * ContentId.CHUNK_BYTES, 3);
         Content content = put(net, 1, bytes);
@@ -250,7 +250,7 @@ class ContentTransferTest {
         net.fetch(0, content, 3, 2);
         net.run(1_000 * MS);
         net.assertHas(0, bytes);
-        assertThat(net.requestedFrom).startsWith(1, 1).endsWith(2, 2, 2).doesNotContain(3); // unknown distances
+        assertThat(net.requestedFrom).startsWith(1, 1).endsWith(2, 2, 2).doesNotContain(3); // node 3 has no known RTT
     }
 
     @Test
@@ -283,7 +283,7 @@ class ContentTransferTest {
         for (byte[] bytes : all) net.assertHas(0, bytes);
         for (int i = 0; i < 10_000; i++) small.transfers.fetch(new ContentId(9, i, 0, 0, 0), Net.address(1), net.now);
         assertThat(small.transfers.fetch(new ContentId(9, 10_000, 0, 0, 0), Net.address(1), net.now))
-                .as("there is a limit")
+                .as("pending fetches are limited")
                 .isFalse();
     }
 
@@ -300,7 +300,7 @@ class ContentTransferTest {
     }
 
     @Test
-    void aHolderKeepsItsSendingBudgetAndServesEveryPeerInTurn() {
+    void aHolderStaysWithinItsBudgetAndServesPeersRoundRobin() {
         Net net = new Net(1);
         Content content = put(net, 0, bytes(10 * ContentId.CHUNK_BYTES, 8));
         ContentTransfer holder = net.nodes.get(0).transfers;
@@ -316,7 +316,7 @@ class ContentTransferTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void aTenthOfAllMessagesMayBeLost(long seed) {
+    void transfersCompleteWithTenPercentLoss(long seed) {
         Net net = new Net(8);
         RandomGenerator random =
                 RandomGeneratorFactory.of("L64X128MixRandom").create(Long.getLong("grapevine.seed", seed));

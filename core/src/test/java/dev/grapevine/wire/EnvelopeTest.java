@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EnvelopeTest {
-    private static final byte[] OLD = key(1);
-    private static final byte[] NEW = key(2);
+    private static final byte[] OLD_KEY = key(1);
+    private static final byte[] NEW_KEY = key(2);
 
     private static byte[] key(int seed) {
         byte[] key = new byte[KeyRing.KEY_BYTES];
@@ -25,15 +25,15 @@ class EnvelopeTest {
     }
 
     private static Envelope envelope(boolean encrypted) {
-        return new Envelope("c", encrypted ? KeyRing.of(OLD) : null, 42);
+        return new Envelope("c", encrypted ? KeyRing.of(OLD_KEY) : null, 42);
     }
 
-    private static byte[] pack(Envelope envelope, String body, int at) {
-        ByteBuffer packet = ByteBuffer.allocate(512).position(at);
+    private static byte[] pack(Envelope envelope, String body, int offset) {
+        ByteBuffer packet = ByteBuffer.allocate(512).position(offset);
         envelope.beginPacket(packet);
         packet.put(body.getBytes(StandardCharsets.US_ASCII));
-        envelope.finishPacket(packet, at);
-        return Arrays.copyOfRange(packet.array(), at, packet.position());
+        envelope.finishPacket(packet, offset);
+        return Arrays.copyOfRange(packet.array(), offset, packet.position());
     }
 
     private static byte[] pack(Envelope envelope, String body) {
@@ -66,24 +66,24 @@ class EnvelopeTest {
                     .put(packet)
                     .flip()
                     .position(7);
-            String read = StandardCharsets.US_ASCII
+            String decoded = StandardCharsets.US_ASCII
                     .decode(envelope(encrypted).body(direct))
                     .toString();
-            assertThat(read).isEqualTo(body);
+            assertThat(decoded).isEqualTo(body);
         }
     }
 
     @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void everyChangedByteIsNoticed(boolean encrypted) {
+    void everyBitFlipIsDetected(boolean encrypted) {
         byte[] packet = pack(envelope(encrypted), "a body");
         Envelope receiver = envelope(encrypted);
-        for (int at = 0; at < packet.length; at++) {
+        for (int offset = 0; offset < packet.length; offset++) {
             for (int bit = 0; bit < 8; bit++) {
                 byte[] tampered = packet.clone();
-                tampered[at] ^= (byte) (1 << bit);
+                tampered[offset] ^= (byte) (1 << bit);
                 assertThatThrownBy(() -> receiver.body(ByteBuffer.wrap(tampered)))
-                        .as("bit %d of byte %d", bit, at)
+                        .as("bit %d of byte %d", bit, offset)
                         .isInstanceOf(MalformedPacketException.class);
             }
         }
@@ -92,7 +92,7 @@ class EnvelopeTest {
 
     @ParameterizedTest(name = "encrypted: {0}")
     @ValueSource(booleans = {false, true})
-    void everyChangedLengthIsNoticed(boolean encrypted) {
+    void everyChangedLengthIsDetected(boolean encrypted) {
         byte[] packet = pack(envelope(encrypted), "a body");
         for (int length = 0; length < packet.length + 3; length++) {
             byte[] other = Arrays.copyOf(packet, length);
@@ -109,13 +109,13 @@ class EnvelopeTest {
         assertRejects(envelope(false), encrypted, Reason.ENCRYPTION_MISMATCH);
         assertRejects(envelope(true), plaintext, Reason.ENCRYPTION_MISMATCH);
         assertRejects(new Envelope("d", null, 1), plaintext, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("d", KeyRing.of(OLD), 1), encrypted, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("c", KeyRing.of(NEW), 1), encrypted, Reason.UNKNOWN_KEY);
+        assertRejects(new Envelope("d", KeyRing.of(OLD_KEY), 1), encrypted, Reason.OTHER_CLUSTER);
+        assertRejects(new Envelope("c", KeyRing.of(NEW_KEY), 1), encrypted, Reason.UNKNOWN_KEY);
         assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
         assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
-        byte[] later = plaintext.clone();
-        later[0] = 0x20;
-        assertRejects(envelope(false), later, Reason.UNKNOWN_VERSION);
+        byte[] futureVersion = plaintext.clone();
+        futureVersion[0] = 0x20;
+        assertRejects(envelope(false), futureVersion, Reason.UNKNOWN_VERSION);
         byte[] corrupt = plaintext.clone();
         corrupt[7] ^= 1;
         assertRejects(envelope(false), corrupt, Reason.BAD_CHECKSUM);
@@ -126,13 +126,13 @@ class EnvelopeTest {
 
     @Test
     void anotherKeyUnderTheSameIdIsTriedToo() {
-        int keyId = KeyRing.of(OLD).ids().getFirst();
+        int keyId = KeyRing.of(OLD_KEY).ids().getFirst();
         int seed = 3;
         while (!KeyRing.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
         byte[] collidingKey = numberedKey(seed);
         byte[] packet = pack(envelope(true), "x");
         assertRejects(new Envelope("c", KeyRing.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
-        assertThat(unpack(new Envelope("c", KeyRing.of(collidingKey).install(OLD), 1), packet))
+        assertThat(unpack(new Envelope("c", KeyRing.of(collidingKey).install(OLD_KEY), 1), packet))
                 .isEqualTo("x");
     }
 
@@ -143,23 +143,23 @@ class EnvelopeTest {
     @Test
     void rotatingTheKeyNodeByNodeLosesNoPacket() {
         Envelope a = envelope(true);
-        Envelope b = new Envelope("c", KeyRing.of(OLD), 43);
+        Envelope b = new Envelope("c", KeyRing.of(OLD_KEY), 43);
         Runnable bothWays = () -> {
             assertThat(unpack(b, pack(a, "from a"))).isEqualTo("from a");
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
         };
         for (Envelope node : new Envelope[] {a, b}) {
-            node.changeKeys(ring -> ring.install(NEW));
+            node.changeKeys(ring -> ring.install(NEW_KEY));
             bothWays.run();
         }
         for (Envelope node : new Envelope[] {a, b}) {
-            node.changeKeys(ring -> ring.use(NEW));
+            node.changeKeys(ring -> ring.use(NEW_KEY));
             bothWays.run();
         }
-        byte[] late = pack(new Envelope("c", KeyRing.of(OLD), 44), "late");
+        byte[] late = pack(new Envelope("c", KeyRing.of(OLD_KEY), 44), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
-            node.changeKeys(ring -> ring.remove(OLD));
+            node.changeKeys(ring -> ring.remove(OLD_KEY));
             bothWays.run();
         }
         assertRejects(a, late, Reason.UNKNOWN_KEY);
@@ -167,11 +167,11 @@ class EnvelopeTest {
 
     @Test
     void aKeyRingRejectsAChangeThatWouldCutOffTheNode() {
-        KeyRing ring = KeyRing.of(OLD);
-        assertThat(ring.install(OLD)).isSameAs(ring);
-        assertThatThrownBy(() -> ring.remove(OLD)).hasMessageContaining("use another one first");
-        assertThatThrownBy(() -> ring.use(NEW)).hasMessageContaining("install it first");
-        assertThatThrownBy(() -> ring.remove(NEW)).hasMessageContaining("install it first");
+        KeyRing ring = KeyRing.of(OLD_KEY);
+        assertThat(ring.install(OLD_KEY)).isSameAs(ring);
+        assertThatThrownBy(() -> ring.remove(OLD_KEY)).hasMessageContaining("use another one first");
+        assertThatThrownBy(() -> ring.use(NEW_KEY)).hasMessageContaining("install it first");
+        assertThatThrownBy(() -> ring.remove(NEW_KEY)).hasMessageContaining("install it first");
         assertThatThrownBy(() -> KeyRing.of(new byte[16])).hasMessageContaining("32 bytes: 16");
         KeyRing full = ring;
         for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.install(key(i));
@@ -187,13 +187,13 @@ class EnvelopeTest {
 
     @Test
     void noNonceIsUsedTwice() {
-        Envelope first = new Envelope("c", KeyRing.of(OLD), 1);
-        Envelope other = new Envelope("c", KeyRing.of(OLD), 2);
+        Envelope first = new Envelope("c", KeyRing.of(OLD_KEY), 1);
+        Envelope other = new Envelope("c", KeyRing.of(OLD_KEY), 2);
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
             if (i == packets / 2)
-                first.changeKeys(ring -> ring.install(NEW).use(NEW)); // not even after a change of keys
+                first.changeKeys(ring -> ring.install(NEW_KEY).use(NEW_KEY)); // not even after a change of keys
             nonces.add(nonce(pack(first, "x")));
             nonces.add(nonce(pack(other, "x")));
         }
@@ -201,7 +201,7 @@ class EnvelopeTest {
     }
 
     @Test
-    void aCopyOfARunningProcessReusesNoNonceForAnotherBody() {
+    void aClonedProcessReusesNoNonceForADifferentBody() {
         Envelope original = envelope(true);
         Envelope copy = envelope(true); // the same secret and the same earlier packets
         Set<ByteBuffer> nonces = new HashSet<>();
@@ -225,7 +225,7 @@ class EnvelopeTest {
         sender.beginPacket(packet);
         sender.finishPacket(packet.put((byte) 1), 0, Binding.MEMBER, false, 77, -1);
         packet.flip();
-        Envelope receiver = new Envelope("c", KeyRing.of(OLD), 7);
+        Envelope receiver = new Envelope("c", KeyRing.of(OLD_KEY), 7);
         assertThat(receiver.body(packet, 77).remaining()).isEqualTo(1);
         assertThatThrownBy(() -> receiver.body(packet, 78)).isInstanceOf(MalformedPacketException.class);
         assertThat(receiver.salt(packet)).isEqualTo(sender.salt());

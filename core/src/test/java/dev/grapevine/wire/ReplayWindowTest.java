@@ -27,7 +27,7 @@ class ReplayWindowTest {
         assertThat(window.senders()).isEqualTo(newest.length);
         window.clear();
         assertThat(window.isNew(0, 1, 0)).isTrue();
-        assertThat(window.isNew(0, 0, 0)).as("no packet has the number 0").isFalse();
+        assertThat(window.isNew(0, 0, 0)).as("packet counters start at 1").isFalse();
     }
 
     @Test
@@ -39,7 +39,7 @@ class ReplayWindowTest {
         assertThat(window.isNew(7, 299, 30 * second)).isTrue();
         assertThat(window.isNew(7, 261, 30 * second)).isTrue();
         assertThat(window.isNew(7, 199, 30 * second)).isFalse();
-        assertThat(window.isNew(7, 301, 300 * second)).as("a silent sender").isTrue();
+        assertThat(window.isNew(7, 301, 300 * second)).as("the next packet after a long silence").isTrue();
         assertThat(window.isNew(7, 298, 300 * second)).isFalse();
     }
 }

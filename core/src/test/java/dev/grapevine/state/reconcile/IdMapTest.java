@@ -15,7 +15,7 @@ class IdMapTest {
         IdMap<Integer> map = new IdMap<>();
         TreeMap<Long, Integer> model = new TreeMap<>();
         for (int i = 0; i < 12_000; i++) {
-            // Ids from a few thousand, so that they collide. The map grows first and then shrinks to nothing.
+            // Draws from only 4,000 ids, so that they repeat. The map first grows and then shrinks.
             long id = random.nextLong(4000) * 0x9E37_79B9_7F4A_7C15L;
             if (random.nextInt(10) < (i < 6000 ? 8 : 2)) {
                 map.put(id, i);

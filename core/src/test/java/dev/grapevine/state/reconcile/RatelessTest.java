@@ -15,18 +15,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RatelessTest {
-    private static int symbolsNeeded(IdSets sets, int first, int step) {
+    private static int symbolsNeeded(IdSets sets, int firstBatch, int batchSize) {
         RatelessEncoder remote = new RatelessEncoder(sets.remote());
         RatelessEncoder local = new RatelessEncoder(sets.local());
         RatelessDecoder decoder = new RatelessDecoder();
-        decoder.add(remote.next(first), local.next(first));
-        while (!decoder.isComplete()) decoder.add(remote.next(step), local.next(step));
+        decoder.add(remote.next(firstBatch), local.next(firstBatch));
+        while (!decoder.isComplete()) decoder.add(remote.next(batchSize), local.next(batchSize));
         assertThat(decoder.remoteOnly()).containsExactlyInAnyOrder(sets.remoteOnly());
         assertThat(decoder.localOnly()).containsExactlyInAnyOrder(sets.localOnly());
         return decoder.received();
     }
 
-    /** The mean of an independent simulation of the SIGCOMM 2024 scheme, and the standard deviation of one run. */
+    /**
+     * The expected mean and the standard deviation of one run come from an independent simulation of the rateless IBLT
+     * (Yang, Gilad, Alizadeh, SIGCOMM 2024).
+     */
     @ParameterizedTest(name = "{0} differences: {1} symbols each")
     @CsvSource({
         "1, 1.000, 0, 200",
@@ -46,15 +49,15 @@ class RatelessTest {
         int runs = TestRuns.size(Math.ceilDiv(nightlyRuns, 3), nightlyRuns);
         SplittableRandom random = new SplittableRandom(differences);
         long symbols = 0;
-        int first = differences < 1000 ? 1 : differences * 6 / 5;
-        int step = Math.max(1, differences / 512);
+        int firstBatch = differences < 1000 ? 1 : differences * 6 / 5;
+        int batchSize = Math.max(1, differences / 512);
         for (int run = 0; run < runs; run++) {
             IdSets sets = IdSets.differing(3, differences / 2, differences - differences / 2, random);
-            symbols += symbolsNeeded(sets, first, step);
+            symbols += symbolsNeeded(sets, firstBatch, batchSize);
         }
         double mean = (double) symbols / runs / differences;
         double rounding = expected == Math.rint(expected * 100) / 100 ? 0.005 : 0.0005;
-        double stepBias = step > 1 ? 1.0 * step / differences : 0;
+        double stepBias = batchSize > 1 ? 1.0 * batchSize / differences : 0;
         assertThat(mean).isCloseTo(expected, within(4 * deviation / Math.sqrt(runs) + rounding + stepBias));
     }
 
@@ -79,11 +82,11 @@ class RatelessTest {
         Fields out = Fields.growingWriter();
         symbols.visitFields(out, 3, 20, 5000);
         ByteBuffer bytes = ByteBuffer.wrap(out.toByteArray());
-        assertThat(bytes.remaining()).isLessThan(20 * 15); // the counts take a byte or two each, although above 128
-        CodedSymbols read = symbols.visitFields(Fields.reader(bytes.duplicate()), 3, 20, 5000);
-        assertThat(read.sums).isEqualTo(symbols.sums);
-        assertThat(read.checksums).isEqualTo(symbols.checksums);
-        assertThat(read.counts).isEqualTo(symbols.counts);
+        assertThat(bytes.remaining()).isLessThan(20 * 15); // counts are sent as small deviations from their expected values
+        CodedSymbols decoded = symbols.visitFields(Fields.reader(bytes.duplicate()), 3, 20, 5000);
+        assertThat(decoded.sums).isEqualTo(symbols.sums);
+        assertThat(decoded.checksums).isEqualTo(symbols.checksums);
+        assertThat(decoded.counts).isEqualTo(symbols.counts);
         for (int length = 0; length < bytes.limit(); length++) {
             ByteBuffer prefix = bytes.duplicate().position(0).limit(length);
             assertThatThrownBy(() -> symbols.visitFields(Fields.reader(prefix), 3, 20, 5000))
@@ -93,7 +96,7 @@ class RatelessTest {
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
     @ValueSource(longs = {1, 2, 3})
-    void hostileSymbolsCostNoMoreThanHonestOnesAndEnd(long seed) {
+    void forgedSymbolsDecodeToAtMostOneIdEach(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         IdSets sets = IdSets.differing(0, 200, 0, random);
         RatelessEncoder local = new RatelessEncoder(sets.local());

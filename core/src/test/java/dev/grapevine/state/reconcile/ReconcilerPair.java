@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Two nodes and a link that carries bytes in order and may lose some. */
+/** Two reconcilers, connected by an ordered link that may lose messages. */
 final class ReconcilerPair {
     record Packet(int to, byte[] bytes) {}
 
@@ -63,10 +63,10 @@ final class ReconcilerPair {
         perform(nodes.get(0).start(address(1), nowNanos));
     }
 
-    void deliver(Packet next) {
+    void deliver(Packet packet) {
 
-        ReconcileMessage message = decode(next.bytes());
-        perform(nodes.get(next.to()).onMessage(address(1 - next.to()), message, nowNanos));
+        ReconcileMessage message = decode(packet.bytes());
+        perform(nodes.get(packet.to()).onMessage(address(1 - packet.to()), message, nowNanos));
     }
 
     private void perform(List<Effect> effects) {
@@ -86,12 +86,13 @@ final class ReconcilerPair {
                 case Effect.Ended ended -> {
                     results.add(ended);
                     long[] localIds = sets.get(0).toArray();
-                    boolean lists = ended.method() == Reconciler.Method.FEW;
-                    long[] remoteOnly = lists ? sets.get(1).localOnly(localIds) : ended.remoteOnly();
-                    long[] localOnly = lists ? sets.get(1).remoteOnly(localIds) : ended.localOnly();
-                    // To list this node's ids and learn which of them the peer lacks, or to request the peer's.
-                    int listed = lists ? localIds.length + localOnly.length : remoteOnly.length;
-                    bytes += 2 + (long) CodedSymbols.ID_BYTES * listed;
+                    boolean sendsIdList = ended.method() == Reconciler.Method.FEW;
+                    long[] remoteOnly = sendsIdList ? sets.get(1).localOnly(localIds) : ended.remoteOnly();
+                    long[] localOnly = sendsIdList ? sets.get(1).remoteOnly(localIds) : ended.localOnly();
+                    // Counts the bytes of the follow-up: with FEW, this node's id list and the ids that the peer lacks;
+                    // otherwise the ids to request.
+                    int idsSent = sendsIdList ? localIds.length + localOnly.length : remoteOnly.length;
+                    bytes += 2 + (long) CodedSymbols.ID_BYTES * idsSent;
                     transfer(address(0), remoteOnly);
                     transfer(ended.peer(), localOnly);
                     for (long id : localOnly) lackedByResponder.add(id);

@@ -41,11 +41,14 @@ class ReconcilerTest {
         ReconcilerPair pair =
                 pair(IdSets.differing(size, 0, 0, new SplittableRandom(size)), 0, new SplittableRandom(1));
         assertThat(pair.exchange().method()).isEqualTo(Method.SAME);
-        assertThat(pair.bytes).isLessThanOrEqualTo(32 - 6); // two messages' headers in a packet take up to 6
+        assertThat(pair.bytes).isLessThanOrEqualTo(32 - 6); // the headers of the two messages take up to 6 bytes
         assertThat(pair.transferred).isZero();
     }
 
-    /** Bytes besides the entries: 32 for the exchange and 30 per difference (35 for very few); the mean over seeds. */
+    /**
+     * Bounds the mean overhead, excluding entries: 32 bytes per exchange plus 30 per difference (35 below 8
+     * differences).
+     */
     @ParameterizedTest(name = "{0} of 10,000 differ")
     @CsvSource({"1, 400", "2, 300", "3, 300", "4, 200", "8, 200", "16, 100", "32, 100", "48, 100", "64, 100", "96, 50"})
     void aFewDifferencesTakeAtMost35BytesEach(int differences, int runs) {
@@ -64,7 +67,7 @@ class ReconcilerTest {
         assertThat((double) roundTrips / runs).isLessThan(2.5);
     }
 
-    @ParameterizedTest(name = "{1} and {2} differ beside {0}")
+    @ParameterizedTest(name = "{0} common, {1} local only, {2} remote only")
     @CsvSource({
         "20000, 60, 60",
         "20000, 500, 0",
@@ -84,19 +87,22 @@ class ReconcilerTest {
         assertThat(result.roundTrips()).isLessThanOrEqualTo(12);
     }
 
-    /** The responder may have removed an entry that only the initiator has. A mistake here would lose the entry. */
-    @ParameterizedTest(name = "{1} and {2} differ beside {0}")
+    /**
+     * An id reported as initiator-only may be treated as deleted by the responder, so a false report would lose the
+     * entry.
+     */
+    @ParameterizedTest(name = "{0} common, {1} local only, {2} remote only")
     @CsvSource({"50, 20, 60", "50, 60, 20", "100, 40, 50", "30, 10, 300", "1000, 20, 20", "1000, 100, 200"})
-    void noCommonIdCountsAsOneThatOnlyTheInitiatorHas(int common, int localOnly, int remoteOnly) {
+    void aCommonIdIsNeverReportedAsInitiatorOnly(int common, int localOnly, int remoteOnly) {
         SplittableRandom random = new SplittableRandom(common + localOnly);
         for (int run = 0; run < TestRuns.size(20, 100); run++) {
             IdSets sets = IdSets.differing(common, localOnly, remoteOnly, random);
             ReconcilerPair pair = pair(sets, 0, random);
             pair.exchange();
             assertBothHaveUnion(pair, sets);
-            long[] both = Arrays.copyOf(sets.local(), common);
+            long[] commonIds = Arrays.copyOf(sets.local(), common);
             assertThat(pair.lackedByResponder)
-                    .doesNotContainAnyElementsOf(Arrays.stream(both).boxed().toList());
+                    .doesNotContainAnyElementsOf(Arrays.stream(commonIds).boxed().toList());
         }
     }
 
@@ -144,20 +150,20 @@ class ReconcilerTest {
         ReconcilerPair pair = pair(sets, 0, random);
         pair.start();
         for (int step = 0; !pair.link.isEmpty(); step++) {
-            ReconcilerPair.Packet next = pair.link.poll();
+            ReconcilerPair.Packet packet = pair.link.poll();
             if (step % 2 == 0) {
                 add(pair.sets.get(step / 2 % 2), random.nextLong() >>> 16);
                 pair.sets.get(0).remove(sets.local()[step]);
                 pair.sets.get(1).remove(sets.local()[step]);
             }
-            pair.deliver(next);
+            pair.deliver(packet);
         }
         for (int exchange = 0; exchange < 3; exchange++) pair.exchange();
         assertThat(pair.sets.get(0).toArray()).containsExactly(pair.sets.get(1).toArray());
     }
 
     @Test
-    void aSilentPeerGetsThreeRequests() {
+    void anExchangeWithAnUnresponsivePeerEndsAfterThreeAttempts() {
         ReconcilerPair pair = pair(IdSets.differing(10, 1, 1, new SplittableRandom(1)), 1.0, new SplittableRandom(2));
         Effect.Ended result = pair.exchange();
         assertThat(result.method()).isEqualTo(Method.NONE);
@@ -194,13 +200,13 @@ class ReconcilerTest {
         SplittableRandom random = new SplittableRandom(seed);
         IdSets sets = IdSets.differing(500, 40, 40, random);
         List<byte[]> messages = new ArrayList<>();
-        for (int d : new int[] {0, 10, 200, 600}) {
-            ReconcilerPair honest = pair(IdSets.differing(300, d, d / 2, random), 0, random);
+        for (int differences : new int[] {0, 10, 200, 600}) {
+            ReconcilerPair honest = pair(IdSets.differing(300, differences, differences / 2, random), 0, random);
             honest.start();
             while (!honest.link.isEmpty()) {
-                ReconcilerPair.Packet next = honest.link.poll();
-                messages.add(next.bytes());
-                honest.deliver(next);
+                ReconcilerPair.Packet packet = honest.link.poll();
+                messages.add(packet.bytes());
+                honest.deliver(packet);
             }
         }
         IdMap<Long> set = IdSets.of(sets.local());
