@@ -20,7 +20,7 @@ import dev.grapevine.stack.InitialSync;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.KeySet;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -59,9 +59,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. Application code never runs on the event loop. Listeners are called one at a time and in order; they
  * may block and may call the node. Methods named {@code await...} block; methods that return a future do not. A future
- * fails with {@link RejectedException} if the node rejects the operation, with {@link IllegalArgumentException} if an
- * argument exceeds a documented limit, and with {@link java.util.concurrent.RejectedExecutionException} if the node is
- * closed or its command queue is full.
+ * fails with {@link RejectedException} if the node rejects the operation, and with {@link
+ * java.util.concurrent.RejectedExecutionException} if the node is closed or its command queue is full. An oversized
+ * name or payload fails it with {@link RejectedException} or {@link IllegalArgumentException}, unless the method
+ * documents that it throws.
  *
  * <p>The node's threads are daemon threads and do not keep the JVM alive. Call {@link #close}, for example from a
  * shutdown hook, to leave the cluster gracefully.
@@ -310,7 +311,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Returns {@link #why} as human-readable text, one line per item. */
-    public String describe(String member) {
+    public String explain(String member) {
         return why(member).stream().map(Evidence::describe).collect(Collectors.joining("\n"));
     }
 
@@ -357,7 +358,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Changes this node's advertised address, for example after a port mapping changed. */
-    public CompletableFuture<Void> setAdvertised(Address address) {
+    public CompletableFuture<Void> setAdvertisedAddress(Address address) {
         return execute(new MemberCommand.SetAddress(address));
     }
 
@@ -666,7 +667,7 @@ public final class Grapevine implements AutoCloseable {
          * @param key 32 bytes
          */
         public Builder encryptionKey(byte[] key) {
-            config.keys = KeyRing.of(key);
+            config.keys = KeySet.of(key);
             return this;
         }
 
@@ -714,7 +715,7 @@ public final class Grapevine implements AutoCloseable {
          * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
          */
         public Builder fsyncInterval(Duration interval) {
-            config.fsyncInterval = interval;
+            if (interval.isNegative()) throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval); config.fsyncInterval = interval;
             return this;
         }
 

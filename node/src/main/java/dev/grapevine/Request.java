@@ -52,15 +52,15 @@ public final class Request {
      * @throws IllegalStateException if a response was already sent
      */
     public void respond(byte[] bytes) {
-        RpcProtocol.checkPayload("an answer", Objects.requireNonNull(bytes, "the answer is null"));
+        RpcProtocol.checkPayload("response", Objects.requireNonNull(bytes, "response must not be null"));
         if (!responded.compareAndSet(false, true))
-            throw new IllegalStateException("the call of " + sender() + " was answered");
+            throw new IllegalStateException("already responded to the request from " + sender());
         send(RpcStatus.OK, bytes.clone());
     }
 
     /** Sends a UTF-8 string as the response; see {@link #respond(byte[])}. */
     public void respond(String text) {
-        respond(Objects.requireNonNull(text, "the answer is null").getBytes(StandardCharsets.UTF_8));
+        respond(Objects.requireNonNull(text, "response must not be null").getBytes(StandardCharsets.UTF_8));
     }
 
     void respondEmptyIfPending() {

@@ -97,7 +97,7 @@ class GrapevineIT {
                 assertThat(chain)
                         .anySatisfy(link -> assertThat(link.observations()).isNotEmpty());
                 assertThat(chain.getLast().at()).isBetween(Instant.now().minusSeconds(60), Instant.now());
-                assertThat(node.describe("c")).contains("failed: ", "reported by ", " after ");
+                assertThat(node.explain("c")).contains("failed: ", "reported by ", " after ");
             }
             assertThat(a.why("missing")).isEmpty();
         }
@@ -153,7 +153,7 @@ class GrapevineIT {
             a.awaitMembers(members -> member(members, "b").tags().asMap().equals(Map.of("role", "db")), TIMEOUT);
             Address elsewhere = Address.parse("127.0.0.2:" + b.port(), 0);
             assertThat(elsewhere).isNotNull();
-            b.setAdvertised(elsewhere).get();
+            b.setAdvertisedAddress(elsewhere).get();
             a.awaitMembers(members -> member(members, "b").address().equals(elsewhere), TIMEOUT);
         }
     }
@@ -321,7 +321,7 @@ class GrapevineIT {
         assertThatThrownBy(() -> local("a").probeInterval(Duration.ZERO))
                 .hasMessage("probeInterval must be positive: PT0S");
         assertThatThrownBy(() -> local("a").suspicionTimeout(Duration.ZERO)).hasMessageStartingWith("suspicionTimeout");
-        assertThatThrownBy(() -> local("a").gossipInterval(Duration.ZERO)).hasMessageStartingWith("gossipInterval");
+        assertThatThrownBy(() -> local("a").fsyncInterval(Duration.ofSeconds(-1))).hasMessageStartingWith("fsyncInterval"); assertThatThrownBy(() -> local("a").gossipInterval(Duration.ZERO)).hasMessageStartingWith("gossipInterval");
         assertThatThrownBy(() -> local("a").reapFailedAfter(Duration.ZERO)).hasMessageStartingWith("reapFailedAfter");
     }
 }

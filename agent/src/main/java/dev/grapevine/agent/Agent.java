@@ -59,7 +59,7 @@ public final class Agent implements AutoCloseable {
         InetSocketAddress dns = address(settings, "dns.address", 8600);
         String token = settings.getString("http.token");
         if (http != null) AuthFilter.checkProtected(http, token, settings.getBoolean("http.open"));
-        Agent agent = new Agent(node(settings));
+        Agent agent = new Agent(startNode(settings));
         try {
             agent.open(settings, http, dns, token.isEmpty() ? null : token);
             return agent;
@@ -72,7 +72,15 @@ public final class Agent implements AutoCloseable {
         }
     }
 
-    private static Grapevine node(Settings settings) {
+    private static Grapevine startNode(Settings settings) {
+try { return builder(settings).start(); } catch (IllegalArgumentException e) { throw new IllegalArgumentException(withSettingNames(e.getMessage()), e); }
+catch (UncheckedIOException e) { IOException cause = Objects.requireNonNull(e.getCause()); throw new UncheckedIOException(withSettingNames(cause.getMessage()), cause); } }
+
+/** The library's errors name builder methods; an operator needs the names of the agent's settings. */
+private static String withSettingNames(@Nullable String message) {
+return String.valueOf(message).replace("an encryptionKey", "a key").replace("encryptionKey", "key").replace("allowPlaintext", "allow-plaintext").replace("dataDirectory", "data-directory"); }
+
+private static Grapevine.Builder builder(Settings settings) {
         String name = settings.getString("name");
         Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
                 .cluster(settings.getString("cluster"))
@@ -84,12 +92,7 @@ public final class Agent implements AutoCloseable {
         if (settings.getBoolean("allow-plaintext")) builder.allowPlaintext();
         if (!settings.getString("data-directory").isEmpty())
             builder.dataDirectory(Path.of(settings.getString("data-directory")));
-        try {
-            return builder.start();
-        } catch (UncheckedIOException e) {
-            IOException cause = Objects.requireNonNull(e.getCause());
-            throw new UncheckedIOException(cause.getMessage(), cause);
-        }
+        return builder;
     }
 
     private static String hostName() {
@@ -197,7 +200,7 @@ public final class Agent implements AutoCloseable {
     /** The addresses that an agent listens on; the output of {@code --json}. */
     public record Addresses(String name, String address, String http, String dns) {
         public String summary() {
-            return name + " is member " + address + ", HTTP " + http + ", DNS " + dns;
+            return name + " is listening: gossip " + address + ", HTTP " + http + ", DNS " + dns;
         }
     }
 

@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.KeySet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ public record NodeSettings(
         long generation,
         Address address,
         Tags tags,
-        @Nullable KeyRing keys,
+        @Nullable KeySet keys,
         long secret,
         MembershipSettings membership,
         RumorSettings rumors,

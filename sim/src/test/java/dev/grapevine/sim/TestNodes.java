@@ -10,7 +10,7 @@ import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.wire.KeyRing;
+import dev.grapevine.wire.KeySet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +22,12 @@ final class TestNodes {
         return node(start, MembershipSettings.of(Profile.LAN), null);
     }
 
-    static Machine node(BootContext start, MembershipSettings membership, @Nullable KeyRing keys) {
+    static Machine node(BootContext start, MembershipSettings membership, @Nullable KeySet keys) {
         return node("n" + start.host(), start, start.address(), membership, keys);
     }
 
     static Machine node(
-            String name, BootContext start, Address address, MembershipSettings membership, @Nullable KeyRing keys) {
+            String name, BootContext start, Address address, MembershipSettings membership, @Nullable KeySet keys) {
         long secret = start.random().nextLong();
         NodeSettings settings = new NodeSettings(
                 "sim",

@@ -833,4 +833,9 @@ class AgentIT {
                 .doesNotContain("web");
         assertThat(get(a, "/v1/catalog/nodes?near=b").body()).containsSubsequence("\"b\"", "\"a\"");
     }
+
+@Test
+void startupErrorsNameTheAgentsSettings() {
+assertThatThrownBy(() -> start("a", Map.of("key", "short"))).hasMessageStartingWith("key must be 32 bytes in Base64");
+assertThatThrownBy(() -> start("a", Map.of("advertise", "192.0.2.1"))).hasMessageContaining("needs a key, or allow-plaintext"); }
 }

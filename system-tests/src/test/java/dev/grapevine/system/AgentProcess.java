@@ -45,7 +45,7 @@ final class AgentProcess implements AutoCloseable {
         for (String seed : seeds) launcher.command().add("--join=" + seed);
         process = new ChildProcess(launcher);
         try {
-            Matcher addresses = process.awaitOutput(" is member (\\S+), HTTP (\\S+), DNS \\S+:(\\d+)$");
+            Matcher addresses = process.awaitOutput(" is listening: gossip (\\S+), HTTP (\\S+), DNS \\S+:(\\d+)$");
             gossipAddress = addresses.group(1);
             httpAddress = URI.create(addresses.group(2));
             dnsPort = Integer.parseInt(addresses.group(3));

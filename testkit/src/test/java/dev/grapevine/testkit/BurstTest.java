@@ -16,7 +16,7 @@ class BurstTest {
     private static final int VICTIMS = 3;
     private static final int MESSAGES = 500;
 
-    /** The minimum delay before a node requests an announced message, unless its flow was interrupted. */
+    /** The minimum delay before a node requests an announced message, unless its parent in the tree has gone silent. */
     private static final Duration GRAFT_DELAY = Duration.ofMillis(400);
 
     /** No packet loss here, since a lost announcement or request would add its own delay. */
@@ -30,12 +30,12 @@ class BurstTest {
         });
         int wellPastTheKill = MESSAGES * 3 / 4;
         assertThat(survivors)
-                .as("a branch is cut off")
+                .as("a subtree is cut off")
                 .anyMatch(node -> node != PUBLISHER && delivered[node] <= MESSAGES / 2);
 
         cluster.runFor(killed[0].plus(GRAFT_DELAY).minus(cluster.now()));
         assertThat(cluster.up()).as("no failure declared yet").allMatch(node -> node.liveMembers() == cluster.size());
-        assertThat(survivors).as("every branch flows again").allMatch(node -> delivered[node] > wellPastTheKill);
+        assertThat(survivors).as("every subtree receives messages again").allMatch(node -> delivered[node] > wellPastTheKill);
 
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(survivors).allMatch(node -> delivered[node] == MESSAGES);

@@ -110,7 +110,7 @@ final class GrapevineEndpoints {
         String name = request.pathParam();
         if (node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
         return Response.json(
-                new MemberEvidence(name, node.describe(name).lines().toList()));
+                new MemberEvidence(name, node.explain(name).lines().toList()));
     }
 
     Response publish(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {

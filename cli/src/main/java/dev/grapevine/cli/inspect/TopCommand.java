@@ -62,6 +62,6 @@ public final class TopCommand implements Callable<Integer> {
         previous = report.metrics();
         previousNanos = now;
         if (!polling.isOnce()) output.clear();
-        output.show(report, MembersCommand.page(report).records("Counters", rows), true);
+        output.show(report, MembersCommand.page(report).records("Metrics", rows), true);
     }
 }

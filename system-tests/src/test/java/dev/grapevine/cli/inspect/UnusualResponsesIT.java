@@ -30,8 +30,8 @@ class UnusualResponsesIT {
     @ParameterizedTest
     @ValueSource(strings = {"x", "[1]", "-", "99999999999"})
     void invalidSlotsOnOneNodeDoNotHideOthers(String slots) throws Exception {
-        try (ServerSocket first = port();
-                ServerSocket faulty = port()) {
+        try (ServerSocket first = listen();
+                ServerSocket faulty = listen()) {
             respond(first, line("a", first, "0-16382") + line("b", faulty, "16383"));
             respond(faulty, line("b", faulty, slots));
             assertThat(snapshot(first).views())
@@ -43,8 +43,8 @@ class UnusualResponsesIT {
 
     @Test
     void aForgottenNodeIsShownAsUnknown() throws Exception {
-        try (ServerSocket first = port();
-                ServerSocket other = port()) {
+        try (ServerSocket first = listen();
+                ServerSocket other = listen()) {
             String both = line("a", first, "0-16382") + line("b", other, "16383");
             respond(first, both);
             respond(other, both + "c 127.0.0.1:1@1 master,fail - 0 0 1 disconnected\n");
@@ -62,7 +62,7 @@ class UnusualResponsesIT {
 
     @Test
     void errorMessagesCannotInjectTerminalEscapes() throws Exception {
-        try (ServerSocket node = port()) {
+        try (ServerSocket node = listen()) {
             respond(node, "\u001b]0;title\u0007");
             StringWriter err = new StringWriter();
             Main.run(
@@ -92,7 +92,7 @@ class UnusualResponsesIT {
                 .isEqualTo(isPublic);
     }
 
-    private static ServerSocket port() throws IOException {
+    private static ServerSocket listen() throws IOException {
         return new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"));
     }
 
