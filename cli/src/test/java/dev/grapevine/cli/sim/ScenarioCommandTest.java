@@ -142,7 +142,7 @@ class ScenarioCommandTest {
     void aViolationFailsTheRunAndIsNamed() throws IOException {
         assertThat(run("run", file(SMALL), "--set", "expect.converged-within=1ms"))
                 .isEqualTo(ExitCode.FAILED);
-        assertThat(out.toString()).contains("VIOLATED converged-within", "Again: grapevine sim run");
+        assertThat(out.toString()).contains("VIOLATED converged-within", "To reproduce: grapevine sim run");
     }
 
     @Test
@@ -153,13 +153,13 @@ class ScenarioCommandTest {
         assertThat(out.toString()).contains("Seed 1 violates an invariant", "VIOLATED converged-within");
         String reproduction = out.toString()
                 .lines()
-                .filter(line -> line.startsWith("Again: "))
+                .filter(line -> line.startsWith("To reproduce: "))
                 .findFirst()
                 .orElseThrow();
         assertThat(reproduction).contains("--seed 1", "--nodes", "without=");
         // The printed command reproduces the violation.
         List<String> args = new ArrayList<>(
-                List.of(reproduction.substring("Again: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
+                List.of(reproduction.substring("To reproduce: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
         args.set(0, "run");
         args.add(1, source);
         args.replaceAll(word -> word.replace("'", ""));
