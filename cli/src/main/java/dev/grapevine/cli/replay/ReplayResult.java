@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of replaying one node. The components are the keys of the {@code --json} document.
  *
- * @param outcome {@code same}, {@code different}, {@code incomplete}, or {@code stopped} early on request
+ * @param outcome "same", "different", "incomplete", or "stopped" early on request
  * @param inputs number of replayed inputs
  * @param seconds the node's clock at the last replayed input
  * @param wallMillis how long the replay took
