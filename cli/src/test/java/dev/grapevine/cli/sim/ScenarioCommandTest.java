@@ -158,8 +158,8 @@ class ScenarioCommandTest {
                 .orElseThrow();
         assertThat(reproduction).contains("--seed 1", "--nodes", "without=");
         // The printed command reproduces the violation.
-        List<String> args = new ArrayList<>(
-                List.of(reproduction.substring("To reproduce: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
+        List<String> args = new ArrayList<>(List.of(
+                reproduction.substring("To reproduce: grapevine sim ".length()).split(" (?=--)|(?<=--[a-z]{3,8}) ")));
         args.set(0, "run");
         args.add(1, source);
         args.replaceAll(word -> word.replace("'", ""));
