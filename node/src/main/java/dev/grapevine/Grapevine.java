@@ -715,7 +715,9 @@ public final class Grapevine implements AutoCloseable {
          * that was handed to the operating system. To wait for the fsync, use {@link ReplicatedState#flush}.
          */
         public Builder fsyncInterval(Duration interval) {
-            if (interval.isNegative()) throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval); config.fsyncInterval = interval;
+            if (interval.isNegative())
+                throw new IllegalArgumentException("fsyncInterval must not be negative: " + interval);
+            config.fsyncInterval = interval;
             return this;
         }
 

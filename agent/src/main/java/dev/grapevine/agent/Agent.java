@@ -73,14 +73,26 @@ public final class Agent implements AutoCloseable {
     }
 
     private static Grapevine startNode(Settings settings) {
-try { return builder(settings).start(); } catch (IllegalArgumentException e) { throw new IllegalArgumentException(withSettingNames(e.getMessage()), e); }
-catch (UncheckedIOException e) { IOException cause = Objects.requireNonNull(e.getCause()); throw new UncheckedIOException(withSettingNames(cause.getMessage()), cause); } }
+        try {
+            return builder(settings).start();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(withSettingNames(e.getMessage()), e);
+        } catch (UncheckedIOException e) {
+            IOException cause = Objects.requireNonNull(e.getCause());
+            throw new UncheckedIOException(withSettingNames(cause.getMessage()), cause);
+        }
+    }
 
-/** The library's errors name builder methods; an operator needs the names of the agent's settings. */
-private static String withSettingNames(@Nullable String message) {
-return String.valueOf(message).replace("an encryptionKey", "a key").replace("encryptionKey", "key").replace("allowPlaintext", "allow-plaintext").replace("dataDirectory", "data-directory"); }
+    /** The library's errors name builder methods; an operator needs the names of the agent's settings. */
+    private static String withSettingNames(@Nullable String message) {
+        return String.valueOf(message)
+                .replace("an encryptionKey", "a key")
+                .replace("encryptionKey", "key")
+                .replace("allowPlaintext", "allow-plaintext")
+                .replace("dataDirectory", "data-directory");
+    }
 
-private static Grapevine.Builder builder(Settings settings) {
+    private static Grapevine.Builder builder(Settings settings) {
         String name = settings.getString("name");
         Grapevine.Builder builder = Grapevine.builder(name.isEmpty() ? hostName() : name)
                 .cluster(settings.getString("cluster"))

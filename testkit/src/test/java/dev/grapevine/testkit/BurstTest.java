@@ -35,7 +35,9 @@ class BurstTest {
 
         cluster.runFor(killed[0].plus(GRAFT_DELAY).minus(cluster.now()));
         assertThat(cluster.up()).as("no failure declared yet").allMatch(node -> node.liveMembers() == cluster.size());
-        assertThat(survivors).as("every subtree receives messages again").allMatch(node -> delivered[node] > wellPastTheKill);
+        assertThat(survivors)
+                .as("every subtree receives messages again")
+                .allMatch(node -> delivered[node] > wellPastTheKill);
 
         cluster.runFor(Duration.ofSeconds(5));
         assertThat(survivors).allMatch(node -> delivered[node] == MESSAGES);
