@@ -20,7 +20,7 @@ import dev.grapevine.stack.InitialSync;
 import dev.grapevine.stack.NodeEvent.InspectionRequested;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -311,7 +311,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Returns {@link #why} as human-readable text, one line per item. */
-    public String explain(String member) {
+    public String describe(String member) {
         return why(member).stream().map(Evidence::describe).collect(Collectors.joining("\n"));
     }
 
@@ -358,7 +358,7 @@ public final class Grapevine implements AutoCloseable {
     }
 
     /** Changes this node's advertised address, for example after a port mapping changed. */
-    public CompletableFuture<Void> setAdvertisedAddress(Address address) {
+    public CompletableFuture<Void> setAdvertised(Address address) {
         return execute(new MemberCommand.SetAddress(address));
     }
 
@@ -667,7 +667,7 @@ public final class Grapevine implements AutoCloseable {
          * @param key 32 bytes
          */
         public Builder encryptionKey(byte[] key) {
-            config.keys = KeySet.of(key);
+            config.keys = EncryptionKeys.of(key);
             return this;
         }
 

@@ -55,7 +55,7 @@ final class NodeBean implements NodeMXBean, AutoCloseable {
 
     @Override
     public String why(String member) {
-        return node.explain(member);
+        return node.describe(member);
     }
 
     @Override

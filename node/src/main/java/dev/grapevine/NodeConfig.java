@@ -6,7 +6,7 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.recorder.RecorderSettings;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class NodeConfig {
     Tags tags = Tags.NONE;
 
     @Nullable
-    KeySet keys;
+    EncryptionKeys keys;
 
     boolean allowPlaintext;
 

@@ -150,7 +150,7 @@ final class NodeLauncher {
             driver.open();
             node.joinSeeds();
             if (store != null) ServiceRegistry.scheduleRestartCleanup(node, driver);
-            if (advertisedHost != null) advertisedHost.watch(node::isClosed, node::setAdvertisedAddress);
+            if (advertisedHost != null) advertisedHost.watch(node::isClosed, node::setAdvertised);
             return node;
         } catch (RuntimeException | Error e) {
             if (driver != null) driver.close();

@@ -19,6 +19,6 @@ public interface NodeMXBean {
     /** Returns {@link Grapevine#metrics}. */
     Map<String, Long> getMetrics();
 
-    /** Returns the evidence for a member's status; see {@link Grapevine#explain}. */
+    /** Returns the evidence for a member's status; see {@link Grapevine#describe}. */
     String why(String member);
 }

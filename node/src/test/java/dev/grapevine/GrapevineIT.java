@@ -97,7 +97,7 @@ class GrapevineIT {
                 assertThat(chain)
                         .anySatisfy(link -> assertThat(link.observations()).isNotEmpty());
                 assertThat(chain.getLast().at()).isBetween(Instant.now().minusSeconds(60), Instant.now());
-                assertThat(node.explain("c")).contains("failed: ", "reported by ", " after ");
+                assertThat(node.describe("c")).contains("failed: ", "reported by ", " after ");
             }
             assertThat(a.why("missing")).isEmpty();
         }
@@ -153,7 +153,7 @@ class GrapevineIT {
             a.awaitMembers(members -> member(members, "b").tags().asMap().equals(Map.of("role", "db")), TIMEOUT);
             Address elsewhere = Address.parse("127.0.0.2:" + b.port(), 0);
             assertThat(elsewhere).isNotNull();
-            b.setAdvertisedAddress(elsewhere).get();
+            b.setAdvertised(elsewhere).get();
             a.awaitMembers(members -> member(members, "b").address().equals(elsewhere), TIMEOUT);
         }
     }

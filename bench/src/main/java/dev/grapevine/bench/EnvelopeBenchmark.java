@@ -1,7 +1,7 @@
 package dev.grapevine.bench;
 
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
-import dev.grapevine.wire.KeySet;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -38,7 +38,7 @@ public class EnvelopeBenchmark {
 
     @Setup
     public void encodeOnce() {
-        envelope = new Envelope("bench", encrypted ? KeySet.of(new byte[32]) : null, 42);
+        envelope = new Envelope("bench", encrypted ? EncryptionKeys.of(new byte[32]) : null, 42);
         content = new byte[bodyBytes];
         send();
         received = ByteBuffer.wrap(java.util.Arrays.copyOf(outgoing.array(), outgoing.position()));

@@ -12,8 +12,8 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.Message;
 import dev.grapevine.swim.Message.Update;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
-import dev.grapevine.wire.KeySet;
 import dev.grapevine.wire.Wire;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -52,7 +52,7 @@ public class CodecBenchmark {
     private final ByteBuffer encodedPing = encoded(ping);
     private final ByteBuffer encodedAlive = encoded(alive);
     private final Envelope plaintext = new Envelope("bench", null, 1);
-    private final Envelope encrypted = new Envelope("bench", KeySet.of(new byte[32]), 1);
+    private final Envelope encrypted = new Envelope("bench", EncryptionKeys.of(new byte[32]), 1);
     private final Effects effects = new Effects();
     private NodeMachine node = node();
     private ByteBuffer pingPacket = ByteBuffer.allocate(0);

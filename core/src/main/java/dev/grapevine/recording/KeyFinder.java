@@ -1,6 +1,6 @@
 package dev.grapevine.recording;
 
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,17 +12,17 @@ public interface KeyFinder {
     /** Provides no keys. */
     KeyFinder NONE = fingerprint -> null;
 
-    /** Returns the 32 bytes of the key with this {@linkplain KeySet#fingerprint fingerprint}; null if it is unknown. */
+    /** Returns the 32 bytes of the key with this {@linkplain EncryptionKeys#fingerprint fingerprint}; null if it is unknown. */
     byte @Nullable [] find(long fingerprint);
 
     /**
      * Provides {@code keys}.
      *
-     * @throws IllegalArgumentException if a key does not have {@link KeySet#KEY_BYTES} bytes
+     * @throws IllegalArgumentException if a key does not have {@link EncryptionKeys#KEY_BYTES} bytes
      */
     static KeyFinder among(List<byte[]> keys) {
         Map<Long, byte[]> known = new LinkedHashMap<>();
-        for (byte[] key : keys) known.put(KeySet.fingerprint(key), key.clone());
+        for (byte[] key : keys) known.put(EncryptionKeys.fingerprint(key), key.clone());
         return known::get;
     }
 }

@@ -1,8 +1,8 @@
 package dev.grapevine.recording;
 
 import dev.grapevine.membership.Tags;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeySet;
 import dev.grapevine.wire.MalformedPacketException;
 import dev.grapevine.wire.Wire;
 import java.lang.invoke.MethodType;
@@ -187,12 +187,12 @@ final class ValueReader {
                 raw.getSimpleName() + " has no constant " + name + ": recorded by another version of the program");
     }
 
-    private KeySet ring(ByteBuffer from) {
-        int count = (int) Wire.varint(from, KeySet.MAX_KEYS);
-        KeySet ring = null;
+    private EncryptionKeys ring(ByteBuffer from) {
+        int count = (int) Wire.varint(from, EncryptionKeys.MAX_KEYS);
+        EncryptionKeys ring = null;
         for (int i = 0; i < count; i++) {
             byte[] key = key(Wire.i64(from));
-            ring = ring == null ? KeySet.of(key) : ring.install(key);
+            ring = ring == null ? EncryptionKeys.of(key) : ring.install(key);
         }
         if (ring == null) throw new RecordingException("empty keyring");
         return ring;
@@ -201,7 +201,7 @@ final class ValueReader {
     private byte[] secret(ByteBuffer from) {
         int length = (int) Wire.varint(from, 1 << 20);
         long fingerprint = Wire.i64(from);
-        return length == KeySet.KEY_BYTES ? key(fingerprint) : new byte[length];
+        return length == EncryptionKeys.KEY_BYTES ? key(fingerprint) : new byte[length];
     }
 
     private byte[] key(long fingerprint) {

@@ -4,8 +4,8 @@ import dev.grapevine.core.Address;
 import dev.grapevine.core.Recordable;
 import dev.grapevine.core.Secret;
 import dev.grapevine.membership.Tags;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeySet;
 import dev.grapevine.wire.Wire;
 import java.lang.reflect.Array;
 import java.lang.reflect.InvocationTargetException;
@@ -81,7 +81,7 @@ final class ValueWriter {
             case Duration duration -> tagged(DURATION, to).signed(duration.toNanos());
             case Address address -> tagged(ADDRESS, to).address(address);
             case Tags tags -> tags.visitFields(tagged(TAGS, to));
-            case KeySet ring -> {
+            case EncryptionKeys ring -> {
                 tagged(KEY_RING, to).varint(ring.size());
                 for (long fingerprint : ring.fingerprints()) to.i64(fingerprint);
             }
@@ -172,6 +172,6 @@ final class ValueWriter {
         if (!(key instanceof byte[] bytes)) throw new UnsupportedValueException("@Secret component is not a byte[]");
         // The machine rejects a key of the wrong length, so only its length is kept.
         tagged(SECRET, to).varint(bytes.length);
-        to.i64(bytes.length == KeySet.KEY_BYTES ? KeySet.fingerprint(bytes) : 0);
+        to.i64(bytes.length == EncryptionKeys.KEY_BYTES ? EncryptionKeys.fingerprint(bytes) : 0);
     }
 }

@@ -4,7 +4,7 @@ import dev.grapevine.core.Address;
 import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,7 @@ public record NodeSettings(
         long generation,
         Address address,
         Tags tags,
-        @Nullable KeySet keys,
+        @Nullable EncryptionKeys keys,
         long secret,
         MembershipSettings membership,
         RumorSettings rumors,

@@ -65,7 +65,7 @@ public final class Envelope {
     private static final Binding[] BINDINGS = Binding.values();
 
     /** The AES key derived for one salt. */
-    private record SaltKey(KeySet.Key master, long salt, SecretKey secret) {}
+    private record SaltKey(EncryptionKeys.Key master, long salt, SecretKey secret) {}
 
     private final byte[] clusterHash;
     private final short clusterTag;
@@ -75,7 +75,7 @@ public final class Envelope {
     private final byte[] nonce = new byte[NONCE_BYTES];
     private final byte[] header = new byte[ENCRYPTED_HEADER_BYTES + 8];
     private final @Nullable SaltKey[] saltKeys; // direct-mapped cache of recent senders' keys, indexed by salt
-    private @Nullable KeySet keys;
+    private @Nullable EncryptionKeys keys;
     private @Nullable Cipher cipher;
     private byte[] decrypted = new byte[0];
     private ByteBuffer decryptedView = ByteBuffer.wrap(decrypted);
@@ -91,7 +91,7 @@ public final class Envelope {
      * @param keys null for plaintext
      * @param secret 64 random bits, new for every process
      */
-    public Envelope(String cluster, @Nullable KeySet keys, long secret) {
+    public Envelope(String cluster, @Nullable EncryptionKeys keys, long secret) {
         this.clusterHash = Hash.sha256().digest(cluster.getBytes(StandardCharsets.UTF_8));
         this.clusterTag = ByteBuffer.wrap(clusterHash).getShort();
         this.keys = keys;
@@ -111,7 +111,7 @@ public final class Envelope {
     }
 
     /** Changes the keyring from the next packet on. This cannot turn encryption on or off. */
-    public void changeKeys(UnaryOperator<KeySet> change) {
+    public void changeKeys(UnaryOperator<EncryptionKeys> change) {
         if (keys == null) throw new IllegalStateException("encryption is not enabled");
         keys = change.apply(keys);
     }
@@ -174,7 +174,7 @@ public final class Envelope {
      */
     public void finishPacket(
             ByteBuffer packet, int start, Binding binding, boolean hasHandshake, long boundTo, int keyId) {
-        KeySet ring = keys;
+        EncryptionKeys ring = keys;
         int first = VERSION | binding.ordinal() | (hasHandshake ? HANDSHAKE_FLAG : 0);
         packet.put(start, (byte) (ring == null ? first : first | ENCRYPTED_FLAG))
                 .putShort(start + 1, clusterTag);
@@ -182,7 +182,7 @@ public final class Envelope {
         else encrypt(packet, start, ring.keyFor(keyId), boundTo);
     }
 
-    private void encrypt(ByteBuffer packet, int start, KeySet.Key key, long boundTo) {
+    private void encrypt(ByteBuffer packet, int start, EncryptionKeys.Key key, long boundTo) {
         if (++counter == 0) { // the 32-bit counter wrapped
             renewSalt(0);
             counter = 1;
@@ -271,7 +271,7 @@ public final class Envelope {
      */
     public ByteBuffer body(ByteBuffer packet, long boundTo) {
         binding(packet);
-        KeySet ring = keys;
+        EncryptionKeys ring = keys;
         return ring == null ? plaintextBody(packet) : decrypt(packet, ring, boundTo);
     }
 
@@ -307,12 +307,12 @@ public final class Envelope {
         return (int) crc.getValue();
     }
 
-    private ByteBuffer decrypt(ByteBuffer packet, KeySet ring, long boundTo) {
+    private ByteBuffer decrypt(ByteBuffer packet, EncryptionKeys ring, long boundTo) {
         int start = packet.position();
         int id = keyId(packet);
         int length = packet.remaining() - ENCRYPTED_HEADER_BYTES;
         boolean known = false;
-        for (KeySet.Key key : ring.keys()) {
+        for (EncryptionKeys.Key key : ring.keys()) {
             if (key.id() != id) continue;
             known = true;
             if (decrypt(packet, start, length, key, boundTo))
@@ -321,7 +321,7 @@ public final class Envelope {
         throw new MalformedPacketException(known ? Reason.DECRYPTION_FAILED : Reason.UNKNOWN_KEY, start + 3);
     }
 
-    private boolean decrypt(ByteBuffer packet, int start, int length, KeySet.Key key, long boundTo) {
+    private boolean decrypt(ByteBuffer packet, int start, int length, EncryptionKeys.Key key, long boundTo) {
         if (decrypted.length < length) {
             decrypted = new byte[Math.max(2048, Integer.highestOneBit(length) << 1)];
             decryptedView = ByteBuffer.wrap(decrypted);
@@ -365,7 +365,7 @@ public final class Envelope {
 
     // Initializes the cipher. The JDK allocates an engine per packet, the only allocation on this path
     // (docs/performance.md).
-    private Cipher cipher(int mode, KeySet.Key key, ByteBuffer packet, int start, long boundTo)
+    private Cipher cipher(int mode, EncryptionKeys.Key key, ByteBuffer packet, int start, long boundTo)
             throws GeneralSecurityException {
         Cipher gcm = cipher;
         if (gcm == null) cipher = gcm = Cipher.getInstance("AES/GCM/NoPadding");
@@ -380,7 +380,7 @@ public final class Envelope {
     }
 
     @SuppressWarnings("ReferenceEquality") // a keyring reuses its key instances
-    private SecretKey keyOf(KeySet.Key key, long salt) throws GeneralSecurityException {
+    private SecretKey keyOf(EncryptionKeys.Key key, long salt) throws GeneralSecurityException {
         int slot = (int) Hash.mix(salt) & KEY_CACHE_SIZE - 1;
         SaltKey cached = saltKeys[slot];
         if (cached != null && cached.salt == salt && cached.master == key) return cached.secret;

@@ -29,7 +29,7 @@ public record Handshake(long echo, long cookie, long identity, long generation, 
                 visitedCookie,
                 f.i64(identity),
                 f.u48(generation),
-                f.list(keyIds, KeySet.MAX_KEYS, 1, 0, (id, fields) -> f.u8(id)));
+                f.list(keyIds, EncryptionKeys.MAX_KEYS, 1, 0, (id, fields) -> f.u8(id)));
     }
 
     /** Decodes a handshake. The messages remain in the buffer. */

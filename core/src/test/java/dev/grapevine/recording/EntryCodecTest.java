@@ -24,8 +24,8 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeySet;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -234,7 +234,7 @@ class EntryCodecTest {
         assertThat(((Keyed) roundTrip(new Keyed(key), keys)).key()).isEqualTo(key);
         assertThatThrownBy(() -> roundTrip(new Keyed(key), KeyFinder.NONE))
                 .isInstanceOf(MissingKeyException.class)
-                .hasMessageContaining(Long.toHexString(KeySet.fingerprint(key)));
+                .hasMessageContaining(Long.toHexString(EncryptionKeys.fingerprint(key)));
         assertThat(((Keyed) roundTrip(new Keyed(new byte[3]), KeyFinder.NONE)).key())
                 .hasSize(3);
     }
@@ -248,7 +248,7 @@ class EntryCodecTest {
                 5,
                 V4,
                 Tags.of(Map.of("k", "v")),
-                KeySet.of(key),
+                EncryptionKeys.of(key),
                 77,
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),

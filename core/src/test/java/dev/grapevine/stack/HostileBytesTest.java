@@ -15,9 +15,9 @@ import dev.grapevine.membership.MembershipSettings;
 import dev.grapevine.membership.Status;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.Message;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Envelope.Binding;
-import dev.grapevine.wire.KeySet;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -30,13 +30,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hostile bytes never make a node throw. It counts bad packets by reason and does not change. */
 class HostileBytesTest {
-    private static final byte[] KEY = new byte[KeySet.KEY_BYTES];
+    private static final byte[] KEY = new byte[EncryptionKeys.KEY_BYTES];
 
     private static final Member NODE = new Member("n0", 1000, 0, Status.ALIVE, address(0), Tags.NONE, 1, 1);
 
     private final Effects effects = new Effects();
 
-    private static NodeMachine node(int id, @Nullable KeySet keys) {
+    private static NodeMachine node(int id, @Nullable EncryptionKeys keys) {
         MembershipSettings membership = MembershipSettings.of(MembershipSettings.Profile.LAN);
         return new NodeMachine(NodeNet.settings("c", "n" + id, 1000, address(id), keys, id, membership), random(id));
     }
@@ -53,7 +53,7 @@ class HostileBytesTest {
     }
 
     /** Returns a node that knows some members from received packets. */
-    private NodeMachine nodeWithMembers(@Nullable KeySet keys) {
+    private NodeMachine nodeWithMembers(@Nullable EncryptionKeys keys) {
         NodeMachine node = node(0, keys);
         handle(node, new Input.Tick());
         for (int i = 1; i <= 20; i++) handle(node, datagram(packet(keys, i, new Message.MemberRecord(member(i)))));
@@ -65,7 +65,7 @@ class HostileBytesTest {
         return new Input.Datagram(address(7), ByteBuffer.wrap(packet));
     }
 
-    private static byte[] packet(@Nullable KeySet keys, long salt, Message... messages) {
+    private static byte[] packet(@Nullable EncryptionKeys keys, long salt, Message... messages) {
         Envelope envelope = new Envelope("c", keys, salt);
         ByteBuffer packet = ByteBuffer.allocate(4096);
         envelope.beginPacket(packet);
@@ -75,14 +75,14 @@ class HostileBytesTest {
         return Arrays.copyOf(packet.array(), packet.position());
     }
 
-    private static byte[] samplePacket(@Nullable KeySet keys, RandomGenerator random) {
+    private static byte[] samplePacket(@Nullable EncryptionKeys keys, RandomGenerator random) {
         List<Message> all = MembershipMessageTest.messages();
         Message[] chosen = new Message[1 + random.nextInt(3)];
         for (int i = 0; i < chosen.length; i++) chosen[i] = all.get(random.nextInt(all.size()));
         return packet(keys, random.nextLong(), chosen);
     }
 
-    private static byte[][] samplePackets(@Nullable KeySet keys, RandomGenerator random) {
+    private static byte[][] samplePackets(@Nullable EncryptionKeys keys, RandomGenerator random) {
         byte[][] packets = new byte[500][];
         for (int i = 0; i < packets.length; i++) packets[i] = samplePacket(keys, random);
         return packets;
@@ -153,7 +153,7 @@ class HostileBytesTest {
     @Test
     void corruptEncryptedDatagramsAreCountedAndChangeNothing() {
         RandomGenerator random = random(3);
-        KeySet keys = KeySet.of(KEY);
+        EncryptionKeys keys = EncryptionKeys.of(KEY);
         NodeMachine node = nodeWithMembers(keys);
         List<Member> before = node.membership().members();
         byte[][] packets = samplePackets(keys, random);

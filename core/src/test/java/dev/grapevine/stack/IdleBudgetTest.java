@@ -2,7 +2,7 @@ package dev.grapevine.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -15,7 +15,7 @@ class IdleBudgetTest {
     @ParameterizedTest(name = "{0} nodes, encrypted: {1}, at most {2} B/s")
     @CsvSource({"2, false, 89", "20, false, 89", "60, false, 89", "20, true, 143"})
     void anIdleNodeSendsOnePingAndOneAckASecondInAnyCluster(int size, boolean encrypted, int maxBytesPerSecond) {
-        KeySet keys = encrypted ? KeySet.of(new byte[KeySet.KEY_BYTES]) : null;
+        EncryptionKeys keys = encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
         NodeNet net = new NodeNet(size, keys) {
             @Override
             void sent(int from, int to, byte[] packet) {

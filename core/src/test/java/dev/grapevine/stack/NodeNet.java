@@ -16,7 +16,7 @@ import dev.grapevine.membership.MembershipSettings.Profile;
 import dev.grapevine.membership.Tags;
 import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -51,7 +51,7 @@ class NodeNet {
     private long order;
 
     /** Starts this many nodes, which join through the first one. */
-    NodeNet(int size, @Nullable KeySet keys) {
+    NodeNet(int size, @Nullable EncryptionKeys keys) {
         for (int i = 0; i < size; i++) nodes.add(new NodeMachine(settings(i, keys), random(i)));
         for (int i = 0; i < size; i++) {
             handle(i, new Input.Tick());
@@ -59,7 +59,7 @@ class NodeNet {
         }
     }
 
-    static NodeSettings settings(int node, @Nullable KeySet keys) {
+    static NodeSettings settings(int node, @Nullable EncryptionKeys keys) {
         MembershipSettings lan = MembershipSettings.of(Profile.LAN);
         return settings("c", "n" + node, 1000, address(node + 1), keys, node + 1, lan);
     }
@@ -70,7 +70,7 @@ class NodeNet {
             String name,
             long generation,
             Address address,
-            @Nullable KeySet keys,
+            @Nullable EncryptionKeys keys,
             long secret,
             MembershipSettings membership) {
         return new NodeSettings(

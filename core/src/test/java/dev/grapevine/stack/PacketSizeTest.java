@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Tags;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +22,7 @@ class PacketSizeTest {
     @ValueSource(booleans = {false, true})
     void aJoinWithManyPiggybackedUpdatesFitsInAPacket(boolean encrypted) {
         int[] maxBytes = {0};
-        NodeNet net = new NodeNet(NODES, encrypted ? KeySet.of(new byte[KeySet.KEY_BYTES]) : null) {
+        NodeNet net = new NodeNet(NODES, encrypted ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null) {
             @Override
             void send(int from, int to, byte[] packet) {
                 maxBytes[0] = Math.max(maxBytes[0], packet.length);

@@ -21,7 +21,7 @@ class EnvelopeFuzzTest {
             plaintext.finishPacket(encoded, 0, binding, plaintext.hasHandshake(ByteBuffer.wrap(packet)), 0, -1);
             if (!encoded.flip().equals(ByteBuffer.wrap(packet))) throw new AssertionError("two packets with one body");
         }
-        if (decode(new Envelope("fuzz", KeySet.of(new byte[KeySet.KEY_BYTES]), 1), packet) != null
+        if (decode(new Envelope("fuzz", EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]), 1), packet) != null
                 && packet.length < 34) throw new AssertionError("accepted a packet too short to be encrypted");
     }
 

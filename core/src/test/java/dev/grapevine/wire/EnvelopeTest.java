@@ -19,13 +19,13 @@ class EnvelopeTest {
     private static final byte[] NEW = key(2);
 
     private static byte[] key(int seed) {
-        byte[] key = new byte[KeySet.KEY_BYTES];
+        byte[] key = new byte[EncryptionKeys.KEY_BYTES];
         Arrays.fill(key, (byte) seed);
         return key;
     }
 
     private static Envelope envelope(boolean encrypted) {
-        return new Envelope("c", encrypted ? KeySet.of(OLD) : null, 42);
+        return new Envelope("c", encrypted ? EncryptionKeys.of(OLD) : null, 42);
     }
 
     private static byte[] pack(Envelope envelope, String body, int at) {
@@ -109,8 +109,8 @@ class EnvelopeTest {
         assertRejects(envelope(false), encrypted, Reason.ENCRYPTION_MISMATCH);
         assertRejects(envelope(true), plaintext, Reason.ENCRYPTION_MISMATCH);
         assertRejects(new Envelope("d", null, 1), plaintext, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("d", KeySet.of(OLD), 1), encrypted, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("c", KeySet.of(NEW), 1), encrypted, Reason.UNKNOWN_KEY);
+        assertRejects(new Envelope("d", EncryptionKeys.of(OLD), 1), encrypted, Reason.OTHER_CLUSTER);
+        assertRejects(new Envelope("c", EncryptionKeys.of(NEW), 1), encrypted, Reason.UNKNOWN_KEY);
         assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
         assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
         byte[] later = plaintext.clone();
@@ -126,24 +126,24 @@ class EnvelopeTest {
 
     @Test
     void anotherKeyUnderTheSameIdIsTriedToo() {
-        int keyId = KeySet.of(OLD).ids().getFirst();
+        int keyId = EncryptionKeys.of(OLD).ids().getFirst();
         int seed = 3;
-        while (!KeySet.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
+        while (!EncryptionKeys.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
         byte[] collidingKey = numberedKey(seed);
         byte[] packet = pack(envelope(true), "x");
-        assertRejects(new Envelope("c", KeySet.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
-        assertThat(unpack(new Envelope("c", KeySet.of(collidingKey).install(OLD), 1), packet))
+        assertRejects(new Envelope("c", EncryptionKeys.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
+        assertThat(unpack(new Envelope("c", EncryptionKeys.of(collidingKey).install(OLD), 1), packet))
                 .isEqualTo("x");
     }
 
     private static byte[] numberedKey(int seed) {
-        return ByteBuffer.allocate(KeySet.KEY_BYTES).putInt(seed).array();
+        return ByteBuffer.allocate(EncryptionKeys.KEY_BYTES).putInt(seed).array();
     }
 
     @Test
     void rotatingTheKeyNodeByNodeLosesNoPacket() {
         Envelope a = envelope(true);
-        Envelope b = new Envelope("c", KeySet.of(OLD), 43);
+        Envelope b = new Envelope("c", EncryptionKeys.of(OLD), 43);
         Runnable bothWays = () -> {
             assertThat(unpack(b, pack(a, "from a"))).isEqualTo("from a");
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
@@ -156,7 +156,7 @@ class EnvelopeTest {
             node.changeKeys(ring -> ring.use(NEW));
             bothWays.run();
         }
-        byte[] late = pack(new Envelope("c", KeySet.of(OLD), 44), "late");
+        byte[] late = pack(new Envelope("c", EncryptionKeys.of(OLD), 44), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
             node.changeKeys(ring -> ring.remove(OLD));
@@ -167,15 +167,15 @@ class EnvelopeTest {
 
     @Test
     void aKeyRingRejectsAChangeThatWouldCutOffTheNode() {
-        KeySet ring = KeySet.of(OLD);
+        EncryptionKeys ring = EncryptionKeys.of(OLD);
         assertThat(ring.install(OLD)).isSameAs(ring);
         assertThatThrownBy(() -> ring.remove(OLD)).hasMessageContaining("use another one first");
         assertThatThrownBy(() -> ring.use(NEW)).hasMessageContaining("install it first");
         assertThatThrownBy(() -> ring.remove(NEW)).hasMessageContaining("install it first");
-        assertThatThrownBy(() -> KeySet.of(new byte[16])).hasMessageContaining("32 bytes: 16");
-        KeySet full = ring;
-        for (int i = 2; i <= KeySet.MAX_KEYS; i++) full = full.install(key(i));
-        KeySet last = full;
+        assertThatThrownBy(() -> EncryptionKeys.of(new byte[16])).hasMessageContaining("32 bytes: 16");
+        EncryptionKeys full = ring;
+        for (int i = 2; i <= EncryptionKeys.MAX_KEYS; i++) full = full.install(key(i));
+        EncryptionKeys last = full;
         assertThatThrownBy(() -> last.install(key(99))).hasMessageContaining("at most 8 keys");
         assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
     }
@@ -187,8 +187,8 @@ class EnvelopeTest {
 
     @Test
     void noNonceIsUsedTwice() {
-        Envelope first = new Envelope("c", KeySet.of(OLD), 1);
-        Envelope other = new Envelope("c", KeySet.of(OLD), 2);
+        Envelope first = new Envelope("c", EncryptionKeys.of(OLD), 1);
+        Envelope other = new Envelope("c", EncryptionKeys.of(OLD), 2);
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
@@ -225,7 +225,7 @@ class EnvelopeTest {
         sender.beginPacket(packet);
         sender.finishPacket(packet.put((byte) 1), 0, Binding.MEMBER, false, 77, -1);
         packet.flip();
-        Envelope receiver = new Envelope("c", KeySet.of(OLD), 7);
+        Envelope receiver = new Envelope("c", EncryptionKeys.of(OLD), 7);
         assertThat(receiver.body(packet, 77).remaining()).isEqualTo(1);
         assertThatThrownBy(() -> receiver.body(packet, 78)).isInstanceOf(MalformedPacketException.class);
         assertThat(receiver.salt(packet)).isEqualTo(sender.salt());

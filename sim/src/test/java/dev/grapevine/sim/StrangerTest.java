@@ -19,7 +19,7 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.swim.MemberCommand;
 import dev.grapevine.topic.TopicCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException.Reason;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -44,16 +44,16 @@ class StrangerTest {
     private long victimsBytes;
 
     private static byte[] key(int fill) {
-        byte[] key = new byte[KeySet.KEY_BYTES];
+        byte[] key = new byte[EncryptionKeys.KEY_BYTES];
         key[0] = (byte) fill;
         return key;
     }
 
-    private static MachineFactory node(@Nullable KeySet keys) {
+    private static MachineFactory node(@Nullable EncryptionKeys keys) {
         return start -> TestNodes.node(start, MembershipSettings.of(Profile.LAN), keys);
     }
 
-    private void cluster(@Nullable KeySet keys) {
+    private void cluster(@Nullable EncryptionKeys keys) {
         for (int i = 0; i < NODES; i++) sim.add(node(keys));
         for (Host host : sim.hosts()) join(host);
         sim.observe(new Observer() {
@@ -97,7 +97,7 @@ class StrangerTest {
     @Test
     void recordedPacketsThatAreSentAgainHaveNoEffect() {
         PacketCapture tap = PacketCapture.on(sim, 5_000);
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         busy();
         assertThat(events).hasSizeGreaterThanOrEqualTo(4 * NODES - 1); // a rumor, a message, a query, a leave
         Host restarted = sim.hosts().get(4);
@@ -123,7 +123,7 @@ class StrangerTest {
     /** No later packet overtakes them, and the receiver has never seen them. */
     @Test
     void theLastPacketsOfAProcessCannotBeHeldBackForDays() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Host sender = sim.hosts().get(2);
         PacketCapture tap = PacketCapture.on(sim, 1_000_000);
         sim.loseSent(sender, new Loss.Independent(1));
@@ -139,7 +139,7 @@ class StrangerTest {
 
     @Test
     void aMemberThatWasSilentForLongProvesThatItStillRuns() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Host away = sim.hosts().get(2);
         sim.loseSent(away, new Loss.Independent(1));
         sim.loseReceived(away, new Loss.Independent(1));
@@ -167,7 +167,7 @@ class StrangerTest {
 
     @Test
     void aRecordedConnectionHasNoEffectWhenItIsRepeated() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         Map<String, Address> streams = new LinkedHashMap<>();
         Map<String, ByteArrayOutputStream> said = new LinkedHashMap<>();
         sim.observe(new Observer() {
@@ -199,9 +199,9 @@ class StrangerTest {
     @ValueSource(booleans = {false, true})
     void anAddressThatHasNotAnsweredGetsAtMostThriceWhatItSent(boolean sealed) {
         PacketCapture tap = PacketCapture.on(sim, 5_000);
-        cluster(sealed ? KeySet.of(key(1)) : null);
+        cluster(sealed ? EncryptionKeys.of(key(1)) : null);
         busy();
-        Host fresh = sim.add(node(sealed ? KeySet.of(key(1)) : null)); // knows none of the packets
+        Host fresh = sim.add(node(sealed ? EncryptionKeys.of(key(1)) : null)); // knows none of the packets
         join(fresh);
         sim.runFor(Duration.ofSeconds(5));
         for (Host host : List.of(sim.hosts().get(1), fresh)) {
@@ -214,7 +214,7 @@ class StrangerTest {
 
     @Test
     void nobodyUsesTheOldKeyAfterARotation() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -228,7 +228,7 @@ class StrangerTest {
 
     @Test
     void aNodeThatRestartsInTheMiddleOfARotationJoins() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.InstallKey(key(2)));
         sim.runFor(Duration.ofSeconds(1));
         for (Host host : sim.hosts()) sim.command(host, new NodeCommand.UseKey(key(2)));
@@ -250,7 +250,7 @@ class StrangerTest {
 
     @Test
     void aNodeThatForgetsSendersLosesNoMembers() {
-        cluster(KeySet.of(key(1)));
+        cluster(EncryptionKeys.of(key(1)));
         PacketCapture tap = PacketCapture.on(sim, 1_000);
         sim.command(sim.hosts().get(1), new PublishRumor(new byte[50]));
         // A clock that jumps again and again makes a node another sender each time, as thousands of restarts would.
@@ -267,8 +267,8 @@ class StrangerTest {
 
     @Test
     void bothSidesReportProtocolsThatDoNotMatch() {
-        cluster(KeySet.of(key(1)));
-        Host wrong = sim.add(node(KeySet.of(key(2))));
+        cluster(EncryptionKeys.of(key(1)));
+        Host wrong = sim.add(node(EncryptionKeys.of(key(2))));
         Host clear = sim.add(node(null));
         join(wrong);
         join(clear);

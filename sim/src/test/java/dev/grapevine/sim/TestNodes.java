@@ -10,7 +10,7 @@ import dev.grapevine.rumor.RumorSettings;
 import dev.grapevine.stack.NodeMachine;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +22,16 @@ final class TestNodes {
         return node(start, MembershipSettings.of(Profile.LAN), null);
     }
 
-    static Machine node(BootContext start, MembershipSettings membership, @Nullable KeySet keys) {
+    static Machine node(BootContext start, MembershipSettings membership, @Nullable EncryptionKeys keys) {
         return node("n" + start.host(), start, start.address(), membership, keys);
     }
 
     static Machine node(
-            String name, BootContext start, Address address, MembershipSettings membership, @Nullable KeySet keys) {
+            String name,
+            BootContext start,
+            Address address,
+            MembershipSettings membership,
+            @Nullable EncryptionKeys keys) {
         long secret = start.random().nextLong();
         NodeSettings settings = new NodeSettings(
                 "sim",

@@ -62,6 +62,6 @@ class InitialSyncTest {
         cluster.runFor(Duration.ofSeconds(60));
         Grapevine newcomer = cluster.add();
         cluster.runFor(Duration.ofSeconds(30));
-        assertThat(newcomer.explain("node-2")).contains("failed: already failed when first reported by");
+        assertThat(newcomer.describe("node-2")).contains("failed: already failed when first reported by");
     }
 }

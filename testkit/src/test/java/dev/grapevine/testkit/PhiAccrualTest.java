@@ -37,6 +37,6 @@ class PhiAccrualTest {
                 Duration.ofSeconds(12),
                 () -> cluster.up().stream()
                         .allMatch(node -> node.member("node-3").orElseThrow().status() == Status.FAILED));
-        assertThat(cluster.up().stream().map(node -> node.explain("node-3"))).anyMatch(why -> why.contains("phi is"));
+        assertThat(cluster.up().stream().map(node -> node.describe("node-3"))).anyMatch(why -> why.contains("phi is"));
     }
 }

@@ -193,7 +193,7 @@ final class Consul {
                     "Serf Health Status",
                     live ? "passing" : "critical",
                     "",
-                    live ? "Agent alive and reachable" : local.explain(member.name()),
+                    live ? "Agent alive and reachable" : local.describe(member.name()),
                     "",
                     "",
                     List.of(),

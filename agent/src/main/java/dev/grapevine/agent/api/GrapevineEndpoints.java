@@ -109,7 +109,8 @@ final class GrapevineEndpoints {
     Response why(Request request) {
         String name = request.pathParam();
         if (node.member(name).isEmpty()) throw new HttpException(404, "unknown member '" + name + "'");
-        return Response.json(new MemberEvidence(name, node.explain(name).lines().toList()));
+        return Response.json(
+                new MemberEvidence(name, node.describe(name).lines().toList()));
     }
 
     Response publish(Request request) throws IOException, ExecutionException, InterruptedException, TimeoutException {

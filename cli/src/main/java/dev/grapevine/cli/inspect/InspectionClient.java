@@ -6,9 +6,9 @@ import dev.grapevine.stack.Inspection;
 import dev.grapevine.stack.InspectionReport;
 import dev.grapevine.stack.StreamSession;
 import dev.grapevine.stack.TypedMessage;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Envelope;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeySet;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class InspectionClient {
      * @param secret 64 random bits, fresh for every request
      * @param member the member to report on; empty for all
      */
-    InspectionClient(String cluster, @Nullable KeySet keys, long secret, String member) {
+    InspectionClient(String cluster, @Nullable EncryptionKeys keys, long secret, String member) {
         cipher = new StreamSession(new Envelope(cluster, keys, secret));
         request = new TypedMessage(Inspection.TYPE, new Inspection.Request(member));
     }

@@ -3,7 +3,7 @@ package dev.grapevine.cli.inspect;
 import dev.grapevine.cli.output.KeyOptions;
 import dev.grapevine.cli.output.Output;
 import dev.grapevine.stack.InspectionReport;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.MalformedPacketException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -42,7 +42,7 @@ final class TargetNode {
      */
     InspectionReport fetchReport(String member, Output output) throws IOException {
         List<byte[]> keyList = keys.load(output);
-        KeySet keyRing = keyList.isEmpty() ? null : KeySet.of(keyList.getFirst());
+        EncryptionKeys keyRing = keyList.isEmpty() ? null : EncryptionKeys.of(keyList.getFirst());
         InetSocketAddress address = output.address(hostAndPort, DEFAULT_PORT);
         InspectionClient client = new InspectionClient(cluster, keyRing, new SecureRandom().nextLong(), member);
         boolean handshakeReceived = false;

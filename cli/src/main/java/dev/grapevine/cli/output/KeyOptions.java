@@ -1,7 +1,7 @@
 package dev.grapevine.cli.output;
 
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ public final class KeyOptions {
             if (!Files.isReadable(file) || Files.isDirectory(file))
                 throw new RecordingException("cannot read the key file " + file);
             byte[] content = Files.readAllBytes(file);
-            if (content.length == KeySet.KEY_BYTES) {
+            if (content.length == EncryptionKeys.KEY_BYTES) {
                 keys.add(content);
                 continue;
             }
@@ -75,7 +75,7 @@ public final class KeyOptions {
         if (HEX.matcher(text).matches()) return HexFormat.of().parseHex(text);
         try {
             byte[] key = Base64.getDecoder().decode(text);
-            if (key.length == KeySet.KEY_BYTES) return key;
+            if (key.length == EncryptionKeys.KEY_BYTES) return key;
         } catch (IllegalArgumentException notBase64) {
             // reported below
         }

@@ -12,7 +12,7 @@ import dev.grapevine.membership.Tags;
 import dev.grapevine.stack.NodeCommand;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.swim.MemberCommand;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -44,7 +44,7 @@ class EverythingIsRecordableTest {
             Float.class,
             Address.class,
             Tags.class,
-            KeySet.class,
+            EncryptionKeys.class,
             Duration.class);
 
     private final Set<Class<?>> visited = new HashSet<>();

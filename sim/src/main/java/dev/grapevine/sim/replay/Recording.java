@@ -5,7 +5,7 @@ import dev.grapevine.recording.Entry;
 import dev.grapevine.recording.EntryDecoder;
 import dev.grapevine.recording.KeyFinder;
 import dev.grapevine.recording.RecordingException;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
@@ -73,7 +73,7 @@ public final class Recording {
         // Nothing will be decrypted or encrypted, so the recording can be read without its keys.
         return new Recording(folder, segments, fingerprint -> {
             byte[] key = keys.find(fingerprint);
-            return key == null ? new byte[KeySet.KEY_BYTES] : key;
+            return key == null ? new byte[EncryptionKeys.KEY_BYTES] : key;
         });
     }
 

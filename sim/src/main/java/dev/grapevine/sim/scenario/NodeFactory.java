@@ -17,7 +17,7 @@ import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.state.StateEvent;
 import dev.grapevine.swim.Membership;
-import dev.grapevine.wire.KeySet;
+import dev.grapevine.wire.EncryptionKeys;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +33,7 @@ final class NodeFactory implements MachineFactory {
     private final ProtocolSettings parts;
     private final int clusters;
     private final @Nullable Protocol protocol;
-    private final @Nullable KeySet keys;
+    private final @Nullable EncryptionKeys keys;
     private final Map<Integer, Integer> clones = new HashMap<>(); // looked up, never iterated
     private @Nullable Member[] newest = {}; // by host: the newest state of its member
 
@@ -45,7 +45,7 @@ final class NodeFactory implements MachineFactory {
             int clusters,
             @Nullable Protocol protocol,
             boolean sealed) {
-        this.keys = sealed ? KeySet.of(new byte[KeySet.KEY_BYTES]) : null;
+        this.keys = sealed ? EncryptionKeys.of(new byte[EncryptionKeys.KEY_BYTES]) : null;
         this.protocol = protocol;
         this.settings = settings;
         this.rumors = rumors;

@@ -13,7 +13,7 @@ import javax.crypto.spec.SecretKeySpec;
  * {@linkplain #install install} the new key on every node, then {@linkplain #use use} it on every node, then
  * {@linkplain #remove remove} the old one. Immutable.
  */
-public final class KeySet {
+public final class EncryptionKeys {
     /** Bytes of a key: AES-256. */
     public static final int KEY_BYTES = 32;
 
@@ -25,43 +25,43 @@ public final class KeySet {
 
     private final List<Key> keys;
 
-    private KeySet(List<Key> keys) {
+    private EncryptionKeys(List<Key> keys) {
         this.keys = List.copyOf(keys);
     }
 
     /** Returns a keyring with one key. */
-    public static KeySet of(byte[] key) {
-        return new KeySet(List.of(keyOf(key)));
+    public static EncryptionKeys of(byte[] key) {
+        return new EncryptionKeys(List.of(keyOf(key)));
     }
 
     /** Returns a copy that can also decrypt with {@code key}. Idempotent. */
-    public KeySet install(byte[] key) {
+    public EncryptionKeys install(byte[] key) {
         Key added = keyOf(key);
         if (keys.contains(added)) return this;
         if (keys.size() == MAX_KEYS)
             throw new IllegalArgumentException("a keyring holds at most " + MAX_KEYS + " keys");
         List<Key> extended = new ArrayList<>(keys);
         extended.add(added);
-        return new KeySet(extended);
+        return new EncryptionKeys(extended);
     }
 
     /** Returns a copy with {@code key} as the primary key; throws if it is not installed. */
-    public KeySet use(byte[] key) {
+    public EncryptionKeys use(byte[] key) {
         Key primary = requireInstalled(key);
         List<Key> ordered = new ArrayList<>(keys);
         ordered.remove(primary);
         ordered.add(0, primary);
-        return new KeySet(ordered);
+        return new EncryptionKeys(ordered);
     }
 
     /** Returns a copy without {@code key}; throws if it is the primary key or not installed. */
-    public KeySet remove(byte[] key) {
+    public EncryptionKeys remove(byte[] key) {
         Key removed = requireInstalled(key);
         if (keys.get(0).equals(removed))
             throw new IllegalArgumentException("cannot remove the primary key: use another one first");
         List<Key> remaining = new ArrayList<>(keys);
         remaining.remove(removed);
-        return new KeySet(remaining);
+        return new EncryptionKeys(remaining);
     }
 
     /** Returns the number of keys, {@code 1..MAX_KEYS}. */
