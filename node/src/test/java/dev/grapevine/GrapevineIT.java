@@ -321,6 +321,8 @@ class GrapevineIT {
         assertThatThrownBy(() -> local("a").probeInterval(Duration.ZERO))
                 .hasMessage("probeInterval must be positive: PT0S");
         assertThatThrownBy(() -> local("a").suspicionTimeout(Duration.ZERO)).hasMessageStartingWith("suspicionTimeout");
+        assertThatThrownBy(() -> local("a").fsyncInterval(Duration.ofSeconds(-1)))
+                .hasMessageStartingWith("fsyncInterval");
         assertThatThrownBy(() -> local("a").gossipInterval(Duration.ZERO)).hasMessageStartingWith("gossipInterval");
         assertThatThrownBy(() -> local("a").reapFailedAfter(Duration.ZERO)).hasMessageStartingWith("reapFailedAfter");
     }

@@ -62,7 +62,8 @@ class VivaldiTest {
      * Asserts bounds on the mean and maximum relative error. Uses the median of seven runs, because Serf's bounds are
      * tuned to its single seed.
      */
-    private static void assertErrorBelow(int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> trueRtt) {
+    private static void assertErrorBelow(
+            int size, double mean, double max, ToDoubleBiFunction<Integer, Integer> trueRtt) {
         double[] means = new double[7];
         double[] maxima = new double[7];
         for (int run = 0; run < 7; run++) {

@@ -191,7 +191,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
     private final Factory<P> factory;
     private final SplittableGenerator random;
     private final List<Node> nodes = new ArrayList<>();
-    private final Map<String, Integer> indexByName = new HashMap<>(); // No map here is iterated, so hash order cannot affect a run.
+    private final Map<String, Integer> indexByName =
+            new HashMap<>(); // No map here is iterated, so hash order cannot affect a run.
     private final Map<Integer, List<Member>> groupViews = new HashMap<>(); // by partition group
     private final Map<Long, Long> lastStreamArrivalNanos = new HashMap<>(); // by node pair; keeps streams in order
     private final Map<Long, Integer> streamFailures = new HashMap<>(); // by node pair
@@ -313,7 +314,8 @@ public final class ProtocolNet<M extends Encodable, C, P extends Protocol<M, C>>
 
     private void onStarted(Node node) {
         node.clock.update(node.epochMillis(), node.nowNanos());
-        if (probeIntervalNanos > 0) schedule(nowNanos + 1 + node.random.nextLong(probeIntervalNanos), node, new Action.Probe());
+        if (probeIntervalNanos > 0)
+            schedule(nowNanos + 1 + node.random.nextLong(probeIntervalNanos), node, new Action.Probe());
         membershipChanged();
         scheduleTick(node);
     }

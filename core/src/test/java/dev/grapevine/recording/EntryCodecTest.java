@@ -24,8 +24,8 @@ import dev.grapevine.stack.NodeEvent;
 import dev.grapevine.stack.NodeSettings;
 import dev.grapevine.stack.ProtocolSettings;
 import dev.grapevine.swim.MemberCommand;
+import dev.grapevine.wire.EncryptionKeys;
 import dev.grapevine.wire.Fields;
-import dev.grapevine.wire.KeyRing;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -69,8 +69,27 @@ class EntryCodecTest {
             implements Command {
         AllTypes with(byte[] bytes, long[] numbers) {
             return new AllTypes(
-                    flag, intValue, boxed, shortValue, byteValue, charValue, doubleValue, floatValue, text, bytes, numbers, list, map, set,
-                    color, address, tags, duration, missing, part, command);
+                    flag,
+                    intValue,
+                    boxed,
+                    shortValue,
+                    byteValue,
+                    charValue,
+                    doubleValue,
+                    floatValue,
+                    text,
+                    bytes,
+                    numbers,
+                    list,
+                    map,
+                    set,
+                    color,
+                    address,
+                    tags,
+                    duration,
+                    missing,
+                    part,
+                    command);
         }
     }
 
@@ -231,10 +250,11 @@ class EntryCodecTest {
         new ValueWriter().write(new SecretCommand(key), sink);
         assertThat(sink.position()).isLessThan(100);
         KeyFinder keys = KeyFinder.among(List.of(new byte[32], key));
-        assertThat(((SecretCommand) roundTrip(new SecretCommand(key), keys)).key()).isEqualTo(key);
+        assertThat(((SecretCommand) roundTrip(new SecretCommand(key), keys)).key())
+                .isEqualTo(key);
         assertThatThrownBy(() -> roundTrip(new SecretCommand(key), KeyFinder.NONE))
                 .isInstanceOf(MissingKeyException.class)
-                .hasMessageContaining(Long.toHexString(KeyRing.fingerprint(key)));
+                .hasMessageContaining(Long.toHexString(EncryptionKeys.fingerprint(key)));
         assertThat(((SecretCommand) roundTrip(new SecretCommand(new byte[3]), KeyFinder.NONE)).key())
                 .hasSize(3);
     }
@@ -248,7 +268,7 @@ class EntryCodecTest {
                 5,
                 V4,
                 Tags.of(Map.of("k", "v")),
-                KeyRing.of(key),
+                EncryptionKeys.of(key),
                 77,
                 MembershipSettings.of(Profile.WAN),
                 new RumorSettings(5, 2, GossipMode.PULL, true),

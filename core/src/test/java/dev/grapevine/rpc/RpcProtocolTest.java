@@ -200,8 +200,8 @@ class RpcProtocolTest {
                 String[] words = new String(request.payload(), StandardCharsets.UTF_8).split(" ");
                 long sequence = Long.parseLong(words[0]);
                 if (!handled.add(sequence)) violations.add("handled twice: " + request);
-                if (lastSequence.merge(request.sender() + request.generation() + "-" + node, sequence, Math::max) != sequence)
-                    violations.add("out of order: " + request);
+                if (lastSequence.merge(request.sender() + request.generation() + "-" + node, sequence, Math::max)
+                        != sequence) violations.add("out of order: " + request);
                 if (generationOf(net, node) > Long.parseLong(words[1]))
                     violations.add("reached a later generation: " + request);
                 if (random.nextInt(4) > 0)

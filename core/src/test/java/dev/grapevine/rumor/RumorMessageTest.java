@@ -37,7 +37,8 @@ class RumorMessageTest {
 
     @Test
     void theBytesMatchTheDocumentedFormat() {
-        SourceRanges sourceRanges = new SourceRanges(0x0102030405060708L, List.of(new Range(3, 302), new Range(305, 305)));
+        SourceRanges sourceRanges =
+                new SourceRanges(0x0102030405060708L, List.of(new Range(3, 302), new Range(305, 305)));
         String bytes = "0102030405060708" + "02" + "03" + "ab02" + "03" + "00";
         assertThat(hex(new Digest(true, false, true, 1, 2, List.of(sourceRanges))))
                 .isEqualTo("01" + "05" + "0000000000000001" + "0000000000000002" + "01" + bytes);

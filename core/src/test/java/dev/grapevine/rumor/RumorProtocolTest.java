@@ -89,7 +89,8 @@ class RumorProtocolTest {
     void aRequestReturnsTheStoredRumorsWithTheirAge() {
         receive(peerB, new Payloads(List.of(payload(1, 1_000, 3), payload(2, 1_000, 3))));
         threeNodes.net.run(5_000_000_000L);
-        Effect<RumorMessage> response = receive(peerC, new Request(ranges(2, 900))).getFirst();
+        Effect<RumorMessage> response =
+                receive(peerC, new Request(ranges(2, 900))).getFirst();
         assertThat(response)
                 .isInstanceOfSatisfying(
                         Effect.Send.class,
@@ -252,7 +253,8 @@ class RumorProtocolTest {
             if (i == rumors / 2) cluster.net.add();
         }
         cluster.runRounds(300);
-        assertThat(cluster.deliveries).isEqualTo(rumors * 5L); // the new node also receives the earlier rumors, which are retained for a day
+        assertThat(cluster.deliveries)
+                .isEqualTo(rumors * 5L); // the new node also receives the earlier rumors, which are retained for a day
         long before = cluster.deliveries;
         cluster.net.suspend(4, 72 * HOUR);
         for (int hour = 0; hour < 100; hour++) {

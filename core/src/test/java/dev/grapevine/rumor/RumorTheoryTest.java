@@ -89,7 +89,8 @@ class RumorTheoryTest {
         "1000, PULL, 1, 9.91, 1.28, 10",
         "1000, PUSH_PULL, 1, 6.25, 0.43, 10",
     })
-    void periodsWithRandomPhaseMatchSimulation(int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
+    void periodsWithRandomPhaseMatchSimulation(
+            int n, GossipMode mode, int fanout, double mean, double sd, int nightlyRuns) {
         int runs = runs(nightlyRuns);
         double measured = LongStream.range(0, runs)
                 .mapToDouble(run -> periodsUntilAllInformed(net(n, mode, fanout, false, SEED + 7919L * run), n))
@@ -119,7 +120,8 @@ class RumorTheoryTest {
         double mean = sum / 400;
         double variance = squares / 400 - mean * mean;
         for (int run = 0; run < runs; run++)
-            measured += periodsUntilAllInformed(net(n, GossipMode.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
+            measured +=
+                    periodsUntilAllInformed(net(n, GossipMode.PUSH_PULL, fanout, false, SEED + 7919L * run), n) / runs;
         assertThat(measured).isCloseTo(mean, within(4 * Math.sqrt(variance * (1.0 / runs + 1.0 / 400))));
     }
 

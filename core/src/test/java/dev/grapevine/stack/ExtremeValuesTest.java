@@ -240,8 +240,8 @@ class ExtremeValuesTest {
     /** Returns one sample value for each concrete subtype of {@code type}, reusing captured {@code parts}. */
     private static List<Object> sampleValues(Type type, String name, Map<String, Object> parts) {
         if (type instanceof ParameterizedType list)
-            return List.of(
-                    List.of(sampleValues(list.getActualTypeArguments()[0], name, parts).getFirst()));
+            return List.of(List.of(
+                    sampleValues(list.getActualTypeArguments()[0], name, parts).getFirst()));
         Class<?> rawType = (Class<?>) type;
         if (rawType.isSealed()) {
             List<Object> all = new ArrayList<>();
@@ -295,7 +295,8 @@ class ExtremeValuesTest {
 
     private static byte[] packet(int type, @Nullable Object message) {
         Envelope envelope = new Envelope("c", null, 7);
-        ByteBuffer packet = ByteBuffer.allocate(4096 + (message instanceof Encodable encodable ? encodable.sizeBytes() : 0));
+        ByteBuffer packet =
+                ByteBuffer.allocate(4096 + (message instanceof Encodable encodable ? encodable.sizeBytes() : 0));
         envelope.beginPacket(packet);
         if (message != null)
             new TypedMessage(type, (Encodable) message).put(packet); // a stream's first packet is empty

@@ -58,7 +58,9 @@ class MembershipMessageTest {
                 new Message.Join(EXTREME_MEMBER, EXTREME_MEMBER.address()),
                 new Message.ObservedAddress(EXTREME_MEMBER.address()),
                 new Message.Overlay(EXTREME_MEMBER, new HyParView.Message.ForwardJoin(address(1), 6)),
-                new Message.Overlay(EXTREME_MEMBER, new HyParView.Message.Shuffle(address(1), List.of(EXTREME_MEMBER.address()), 6)),
+                new Message.Overlay(
+                        EXTREME_MEMBER,
+                        new HyParView.Message.Shuffle(address(1), List.of(EXTREME_MEMBER.address()), 6)),
                 new Message.SyncRequest(4, new int[16]),
                 new Message.SyncRequest(8, new int[256]),
                 new Message.SyncSummary(5, 31, 1, -1, new int[0], new int[0]),
@@ -127,7 +129,8 @@ class MembershipMessageTest {
         ByteBuffer packet = encoded(message);
         int type = Wire.u8(packet);
         int length = (int) Wire.varint(packet);
-        boolean hasOptionalField = message instanceof Message.Ack ack && ack.digest() != 0; // an ack's digest (the last four bytes) is optional
+        boolean hasOptionalField = message instanceof Message.Ack ack
+                && ack.digest() != 0; // an ack's digest (the last four bytes) is optional
         for (int truncatedLength = 0; truncatedLength < length; truncatedLength++) {
             if (hasOptionalField && truncatedLength == length - 4) continue;
             ByteBuffer body = packet.slice(packet.position(), truncatedLength);
@@ -185,7 +188,8 @@ class MembershipMessageTest {
         assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 0, 0, 0, 0, 0, 1, 1, 1, 0); // wildcard address
         // Asks a relay to send to port 0.
         assertMalformed(PING_REQUEST, 0, 0, 0, 0, 0, 4, 10, 0, 0, 1, 0, 0);
-        assertMalformed(MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // min protocol version above max
+        assertMalformed(
+                MEMBER_RECORD, 0, 1, 'a', 0, 0, 4, 10, 0, 0, 1, 0, 1, 2, 1, 0); // min protocol version above max
         assertMalformed(SYNC_REQUEST, 3);
         assertMalformed(SYNC_REQUEST, 9);
         assertMalformed(SYNC_SUMMARY, 4, 16, 0, 0, 0, 0, 0, 0, 0, 0, 0); // bucket 16 of 16

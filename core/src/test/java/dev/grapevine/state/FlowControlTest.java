@@ -24,7 +24,8 @@ class FlowControlTest {
     }
 
     private void burst(StateCluster cluster, int node, int writes) {
-        for (int i = 0; i < writes; i++) cluster.put(node, cluster.nodeStateKey(node, "k" + keysWritten++), new byte[1000]);
+        for (int i = 0; i < writes; i++)
+            cluster.put(node, cluster.nodeStateKey(node, "k" + keysWritten++), new byte[1000]);
     }
 
     @ParameterizedTest(name = "{0} writers, {1} writes each")

@@ -48,7 +48,9 @@ class ManyRestartsTest {
             assertThat(CounterState.value(cluster.nodes[1].store(), "visits")).isEqualTo(restart);
             assertCheapWrites(restart);
         }
-        assertThat(bytesSent / RESTARTS).as("bytes sent per process").isLessThan(baselineBytesSent / BASELINE_RESTARTS * 11 / 10);
+        assertThat(bytesSent / RESTARTS)
+                .as("bytes sent per process")
+                .isLessThan(baselineBytesSent / BASELINE_RESTARTS * 11 / 10);
     }
 
     private void write(String kind, String key, int digit) {

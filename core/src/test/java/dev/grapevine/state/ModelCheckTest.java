@@ -36,7 +36,8 @@ class ModelCheckTest {
 
     private static final class World {
         final StateStore[] stores = new StateStore[NODES];
-        final Map<Sibling, Set<Long>> replaced = new HashMap<>(); // the writes that overwrote a sibling, as node × 1000 + version
+        final Map<Sibling, Set<Long>> replaced =
+                new HashMap<>(); // the writes that overwrote a sibling, as node × 1000 + version
         final boolean large;
         Delayed delayed = new Delayed(0, List.of());
         int writes;

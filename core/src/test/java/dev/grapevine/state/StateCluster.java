@@ -79,7 +79,8 @@ final class StateCluster {
             new PriorityQueue<>(Comparator.comparingLong(SimEvent::atNanos).thenComparingLong(SimEvent::order));
     private final Map<Long, StateCommand> pendingCommands = new HashMap<>();
     private final Map<Long, Entry> overwrittenByCommand = new HashMap<>();
-    private final Map<String, Long> lastPublishedVersions = new HashMap<>(); // newest published version of each owner's node state
+    private final Map<String, Long> lastPublishedVersions =
+            new HashMap<>(); // newest published version of each owner's node state
     private final NodeContext[] contexts;
     private final long[] tickNanos;
     private final long[] lastCheckedHashes; // hash of each node's state at its last invariant check
@@ -131,7 +132,8 @@ final class StateCluster {
 
     /** Starts a new process of a node with the contents of {@code store}. */
     void start(int node, StateStore store) {
-        RandomGenerator nodeRandom = RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
+        RandomGenerator nodeRandom =
+                RandomGeneratorFactory.of("L64X128MixRandom").create(random.nextLong());
         generations[node]++;
         String name = "n" + (100 + node) + (freshNames ? "-" + generations[node] : "");
         nodes[node] = new StateReplica(name, generations[node], settings, nodeRandom, store);
@@ -382,7 +384,8 @@ final class StateCluster {
         }
         published.add(event);
         if (event instanceof StateEvent.NodeStateExpired(String owner, long generation, int keys))
-            lastPublishedVersions.remove(node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
+            lastPublishedVersions.remove(
+                    node + "/" + generations[node] + " receives " + new Origin(owner, generation, false));
         if (event instanceof StateEvent.Changed changed && !changed.key().isShared()) checkOrder(node, changed);
         if (event instanceof StateEvent.ValueLost(LocalWrite delete)) {
             Entry after = nodes[node].store().get(delete.key());
@@ -409,7 +412,8 @@ final class StateCluster {
         int replicas = 0;
         for (int i = 0; i < nodes.length; i++)
             if (progress.members().contains(nodes[i].nodeStateOrigin().node())
-                    && (knownGenerations[node][i] != generations[i] // the node restarted, and its previous process had the update
+                    && (knownGenerations[node][i]
+                                    != generations[i] // the node restarted, and its previous process had the update
                             || history.hasUpdate(nodes[i].store(), update))) replicas++;
         if (replicas < progress.replicas())
             throw new AssertionError(

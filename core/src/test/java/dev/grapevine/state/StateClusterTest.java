@@ -141,7 +141,8 @@ class StateClusterTest {
             List<Segment> forgedSegments = new ArrayList<>();
             for (Origin origin : new Origin[] {cluster.nodes[1].nodeStateOrigin(), cluster.nodes[1].sharedOrigin()})
                 forgedSegments.add(new Segment(origin, 0, 1L << 40, 0, 0, List.of()));
-            cluster.inject(0, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(forgedSegments, false)));
+            cluster.inject(
+                    0, new Input.Received<>(StateCluster.address(2), new StateMessage.Delta(forgedSegments, false)));
         }
     }
 
@@ -272,7 +273,8 @@ class StateClusterTest {
         cluster.runFor(SECOND);
         for (int node = 0; node < 2; node++) {
             cluster.put(node, cluster.nodeStateKey(node, "role"), utf8("db"));
-            for (int members = -1; members <= 0; members++) cluster.awaitReplication(node, cluster.updates.getLast(), members);
+            for (int members = -1; members <= 0; members++)
+                cluster.awaitReplication(node, cluster.updates.getLast(), members);
         }
         cluster.runFor(60 * SECOND);
         assertThat(cluster.completedWaits).hasSize(2).allMatch(wait -> wait.node() == 1);
@@ -443,7 +445,8 @@ class StateClusterTest {
         assertThat(cluster.nodes[2].store().get(key).hasValue()).isTrue();
         cluster.heal();
         cluster.put(1, other, utf8("new")); // reveals to the stale nodes that they missed a delete
-        assertThat(cluster.runUntilConverged(20 * SECOND)).isPositive(); // the History oracle checks for resurrected values
+        assertThat(cluster.runUntilConverged(20 * SECOND))
+                .isPositive(); // the History oracle checks for resurrected values
         for (StateReplica node : cluster.nodes) assertThat(node.store().size()).isEqualTo(1);
     }
 
@@ -466,7 +469,8 @@ class StateClusterTest {
 
     private static Input<StateMessage, StateCommand> deltaWithWrite(Origin writer, long version, StateKey key) {
         Entry entry = Entry.ofSingleWrite(new Sibling(writer, version, 0, Value.of(utf8("value"))));
-        Segment segment = new Segment(writer, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
+        Segment segment =
+                new Segment(writer, version - 1, version, 0, 0, List.of(new Segment.Item(version, key, entry)));
         return new Input.Received<>(StateCluster.address(0), new StateMessage.Delta(List.of(segment), false));
     }
 

@@ -79,7 +79,9 @@ class DegradedNodeTest {
     void anIsolatedNodeSuspectsNoMemberUntilATimeout() {
         addMembers(1, 2, 3, 4);
         assertThat(kinds(runUntil(14 * SECOND))).isEmpty();
-        assertThat(kinds(runUntil(60 * SECOND))).as("an isolated node waits 15 s").contains(Kind.SUSPECTED);
+        assertThat(kinds(runUntil(60 * SECOND)))
+                .as("an isolated node waits 15 s")
+                .contains(Kind.SUSPECTED);
     }
 
     @Test
@@ -99,7 +101,8 @@ class DegradedNodeTest {
     void aClosedPortNeedsAConfirmation() {
         addMembers(1, 2, 3, 4);
         List<FailureReport.Probe> refused = List.of(new FailureReport.Probe(ProbeType.TCP, ProbeResult.REFUSED, 1));
-        FailureReport unconfirmed = new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may be refusing the connection
+        FailureReport unconfirmed =
+                new FailureReport("n2", List.of(), refused, 0, 9); // a firewall near n2 may be refusing the connection
         assertThat(kinds(receive(2, new Update.Failed("n1", 1000, 0, unconfirmed, 0))))
                 .containsExactly(Kind.SUSPECTED);
         FailureReport confirmed = new FailureReport("n3", List.of("n2"), refused, 0, 9);
@@ -174,7 +177,9 @@ class DegradedNodeTest {
         assertThat(node.self().incarnation()).isEqualTo(5);
         runWithAcks(36 * SECOND);
         receive(1, new Message.MemberRecord(node.self().withStatus(Status.FAILED, 5)));
-        assertThat(node.self().incarnation()).as("the sixth failure is not refuted").isEqualTo(5);
+        assertThat(node.self().incarnation())
+                .as("the sixth failure is not refuted")
+                .isEqualTo(5);
     }
 
     @Test

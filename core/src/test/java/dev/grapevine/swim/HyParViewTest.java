@@ -78,7 +78,8 @@ class HyParViewTest {
         assertThat(receive(B, new Message.ForwardJoin(X, 2))).containsExactly(send(C, new Message.ForwardJoin(X, 1)));
         assertThat(node.passive()).containsExactly(X);
         assertThat(receive(B, new Message.ForwardJoin(X, 900)))
-                .containsExactly(send(C, new Message.ForwardJoin(X, 3))); // the TTL is capped at the configured walk length
+                .containsExactly(
+                        send(C, new Message.ForwardJoin(X, 3))); // the TTL is capped at the configured walk length
         assertThat(receive(B, new Message.ForwardJoin(Y, 0))).containsExactly(send(Y, new Message.Neighbor(true)));
         assertThat(receive(B, new Message.ForwardJoin(A, 0))).isEmpty();
     }

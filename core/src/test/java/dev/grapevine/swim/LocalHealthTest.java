@@ -22,7 +22,8 @@ class LocalHealthTest {
         health.increment(3);
         assertThat(health.scale(1_000)).isEqualTo(4_000);
         health.increment(100);
-        assertThat(health.scale(1_000)).isEqualTo(9_000); // a score of 8 multiplies the timeout by 9, as in the Lifeguard paper
+        assertThat(health.scale(1_000))
+                .isEqualTo(9_000); // a score of 8 multiplies the timeout by 9, as in the Lifeguard paper
         health.decrement();
         assertThat(health.score()).isEqualTo(7);
     }

@@ -38,7 +38,8 @@ class MemberTest {
             for (Member b : memberVersions()) {
                 assertThat(merge(a, a)).isEqualTo(a);
                 assertThat(merge(a, b)).isEqualTo(merge(b, a));
-                for (Member c : memberVersions()) assertThat(merge(merge(a, b), c)).isEqualTo(merge(a, merge(b, c)));
+                for (Member c : memberVersions())
+                    assertThat(merge(merge(a, b), c)).isEqualTo(merge(a, merge(b, c)));
             }
     }
 

@@ -518,16 +518,18 @@ class MembershipTest {
         assertThat(events(
                         receive(30, new Message.NameConflict(sameNameProcess(0, 5000), 3_000)),
                         MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(winner, sameNameProcess(0, 5000), false, address(30)));
+                .containsExactly(
+                        new MembershipEvent.NameConflict(winner, sameNameProcess(0, 5000), false, address(30)));
     }
 
     @Test
     void theLoserOfANameConflictJoinsOnceTheNameIsFree() {
         addMembers(1);
-        List<Effect> lost =
-                receive(1, new Message.NameConflict(sameNameProcess(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
+        List<Effect> lost = receive(
+                1, new Message.NameConflict(sameNameProcess(0, 1000), LocalMember.HAS_PEERS_BONUS_MILLIS + 60_000));
         assertThat(events(lost, MembershipEvent.NameConflict.class))
-                .containsExactly(new MembershipEvent.NameConflict(sameNameProcess(0, 1000), member(0), true, address(1)));
+                .containsExactly(
+                        new MembershipEvent.NameConflict(sameNameProcess(0, 1000), member(0), true, address(1)));
         assertThat(node.members()).containsExactly(member(0));
         assertThat(receive(1, new Message.Ping(1, 0, 0))).isEmpty();
         List<Effect> later = runUntil(now + 20 * SECOND);
@@ -612,7 +614,9 @@ class MembershipTest {
         addMembers(1, 2);
         assertThat(kinds(receive(1, new Update.Alive(member(1, 2000, 0, Status.ALIVE), 0))))
                 .containsExactly(Kind.RESTARTED);
-        assertThat(receive(2, failed(1, 99))).as("about the previous generation").isEmpty();
+        assertThat(receive(2, failed(1, 99)))
+                .as("about the previous generation")
+                .isEmpty();
         receive(2, failed(2, 0));
         assertThat(kinds(receive(2, new Update.Alive(member(2, 2000, 0, Status.ALIVE), 0))))
                 .containsExactly(Kind.RETURNED);
@@ -724,7 +728,9 @@ class MembershipTest {
                 all.addAll(receive(reporter, suspect(i, 0, "n" + reporter)));
         }
         assertThat(events(all, MembershipEvent.SelfPreservationStarted.class)).hasSize(1);
-        assertThat(receive(20, failed(1, 0))).as("a failure report is deferred too").isEmpty();
+        assertThat(receive(20, failed(1, 0)))
+                .as("a failure report is deferred too")
+                .isEmpty();
         List<Effect> during = new ArrayList<>();
         while (now < 4 * SECOND) ackAllExcept(1, 9, during);
         assertThat(kinds(during)).doesNotContain(Kind.FAILED);
@@ -813,7 +819,9 @@ class MembershipTest {
         addMembers(5);
         List<Effect> effectsAfterJoin = new ArrayList<>();
         for (long end = now + 60 * SECOND; now < end; ) ackAllExcept(99, 99, effectsAfterJoin);
-        assertThat(messages(effectsAfterJoin, Message.Join.class)).as("it has joined").isEmpty();
+        assertThat(messages(effectsAfterJoin, Message.Join.class))
+                .as("it has joined")
+                .isEmpty();
     }
 
     @Test

@@ -85,7 +85,8 @@ class ProbeOrderTest {
     @ValueSource(ints = {2, 3, 4, 17, 100})
     void everyMemberIsProbedInEachPeriod(int size) {
         List<Node> nodes = cluster(size, random(size));
-        for (int i = 0; i < 3 * size; i++) assertThat(distinctTargetsInOnePeriod(nodes)).isEqualTo(size);
+        for (int i = 0; i < 3 * size; i++)
+            assertThat(distinctTargetsInOnePeriod(nodes)).isEqualTo(size);
     }
 
     @ParameterizedTest(name = "-Dgrapevine.seed={0}")
@@ -96,7 +97,8 @@ class ProbeOrderTest {
         for (Node member : nodes) member.period += random.nextInt(-3_600, 3_600);
         int probed = 0;
         for (int i = 0; i < 100; i++) probed += distinctTargetsInOnePeriod(nodes);
-        assertThat(probed).isGreaterThan(6_200); // random targets would cover 1 - 1/e of 10,000, with a standard deviation of 31
+        assertThat(probed)
+                .isGreaterThan(6_200); // random targets would cover 1 - 1/e of 10,000, with a standard deviation of 31
     }
 
     @Test

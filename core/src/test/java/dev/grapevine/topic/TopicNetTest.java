@@ -121,7 +121,8 @@ class TopicNetTest {
         for (int i = 0; i < after; i++) publish(0, "t", guarantee, new byte[3]);
         net.run(30 * SECOND);
         Set<Long> accountedFor = new LinkedHashSet<>();
-        for (Delivered published : delivered(4)) assertThat(accountedFor.add(published.sequence())).isTrue();
+        for (Delivered published : delivered(4))
+            assertThat(accountedFor.add(published.sequence())).isTrue();
         assertThat(accountedFor.size()).isEqualTo(outageSeconds < 60 ? before + 10 + after : before + after);
         for (ProtocolNet.Published published : net.events())
             if (published.event() instanceof Lost(PublisherId publisherId, long first, long last)) {
@@ -133,7 +134,9 @@ class TopicNetTest {
         net.events().clear();
         net.add();
         net.run(20 * SECOND);
-        assertThat(net.events()).as("a new member reports no loss").noneMatch(published -> published.event() instanceof Lost);
+        assertThat(net.events())
+                .as("a new member reports no loss")
+                .noneMatch(published -> published.event() instanceof Lost);
     }
 
     @ParameterizedTest
@@ -156,7 +159,8 @@ class TopicNetTest {
             if (!net.isUp(node) || node == lateJoiner && !guarantee.isReliable()) continue;
             Map<Long, byte[]> received = new LinkedHashMap<>();
             for (Delivered published : delivered(node))
-                assertThat(received.put(published.sequence(), published.bytes())).isNull();
+                assertThat(received.put(published.sequence(), published.bytes()))
+                        .isNull();
             assertThat(received).as("node %s", node).hasSize(7);
             if (guarantee == Guarantee.FIFO)
                 assertThat(List.copyOf(received.keySet())).isSorted();
@@ -184,10 +188,11 @@ class TopicNetTest {
         assertThat(delivered(1)).extracting(Delivered::sequence).containsExactly(1L, 2L, 3L, 4L);
         assertThat(delivered(2)).extracting(Delivered::sequence).containsExactly(1L, 3L, 4L);
         assertThat(net.events())
-                .filteredOn(published -> published.event() instanceof Lost(PublisherId publisherId, long first, long last)
-                        && published.node() == 2
-                        && first == 2
-                        && last == 2)
+                .filteredOn(
+                        published -> published.event() instanceof Lost(PublisherId publisherId, long first, long last)
+                                && published.node() == 2
+                                && first == 2
+                                && last == 2)
                 .hasSize(1);
     }
 
@@ -208,7 +213,8 @@ class TopicNetTest {
         for (int node = 0; node < 3; node++) {
             assertThat(delivered(node)).hasSize(403).doesNotHaveDuplicates();
             Set<String> messageIds = new LinkedHashSet<>();
-            for (Delivered published : delivered(node)) messageIds.add(published.publisher() + " " + published.sequence());
+            for (Delivered published : delivered(node))
+                messageIds.add(published.publisher() + " " + published.sequence());
             assertThat(messageIds).hasSize(403);
         }
         assertThat(delivered(1).getLast().publisher().generation()).isEqualTo(7);
@@ -343,7 +349,8 @@ class TopicNetTest {
     /** Node 1 acks or publishes the message and dies. Node 0 is then the only holder, so only its clock matters. */
     @ParameterizedTest(name = "published by {0}, {1} s before the partition is detected, retained for {2} min")
     @CsvSource({"0, 0, 1", "1, 0, 1", "0, 5, 1", "0, 0, 600"})
-    void aLossIsReportedDespiteAForwardClockStepOnTheLastHolder(int publisher, int undetectedSeconds, int retentionMinutes) {
+    void aLossIsReportedDespiteAForwardClockStepOnTheLastHolder(
+            int publisher, int undetectedSeconds, int retentionMinutes) {
         start(4);
         net.packetFilter((from, to) -> from / 2 == to / 2);
         if (undetectedSeconds == 0) net.partition(0, 0, 1, 1);

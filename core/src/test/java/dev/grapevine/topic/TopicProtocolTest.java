@@ -200,7 +200,9 @@ class TopicProtocolTest {
         assertThat(receive(B, announce(Urgency.LAZY, 1, 0), 1)).containsExactly(send(B, new Want(KEY, 1, 64, true)));
         assertThat(receive(C, announce(Urgency.LAZY, 1, 0), 2)).isEmpty();
         assertThat(receive(B, requested(REMOTE, 1, 0, 0), 3))
-                .containsExactly(delivered(REMOTE, 1, B, 3), send(D, announce(Urgency.LAZY, 1, 1))); // not announced to C, which has it
+                .containsExactly(
+                        delivered(REMOTE, 1, B, 3),
+                        send(D, announce(Urgency.LAZY, 1, 1))); // not announced to C, which has it
         assertThat(parent()).isEqualTo(B);
         assertThat(receive(D, announce(Urgency.LAZY, 1, 3), 4)).isEmpty();
     }
@@ -433,7 +435,10 @@ class TopicProtocolTest {
         receive(C, new Prune(KEY), 0);
         receive(D, new Prune(KEY), 0);
         receive(B, payload(1, 3), 0);
-        receive(C, announce(Urgency.LAZY, 1, 5), 1); // more hops from the publisher than this node, so it may be a descendant
+        receive(
+                C,
+                announce(Urgency.LAZY, 1, 5),
+                1); // more hops from the publisher than this node, so it may be a descendant
         receive(D, announce(Urgency.LAZY, 1, 3), 2);
         assertThat(setNeighborStatus(B, Status.FAILED, 3))
                 .contains(send(D, new Want(KEY, 2, 65, true)))

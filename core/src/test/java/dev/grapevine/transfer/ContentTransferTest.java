@@ -59,8 +59,9 @@ class ContentTransferTest {
     /** Nodes on links that take a millisecond and carry the encoded bytes in order. */
     private static final class Net {
         final List<Node> nodes = new ArrayList<>();
-        final PriorityQueue<Arrival> queue = new PriorityQueue<>(
-                (a, b) -> a.atNanos() != b.atNanos() ? Long.compare(a.atNanos(), b.atNanos()) : Long.compare(a.order(), b.order()));
+        final PriorityQueue<Arrival> queue = new PriorityQueue<>((a, b) -> a.atNanos() != b.atNanos()
+                ? Long.compare(a.atNanos(), b.atNanos())
+                : Long.compare(a.order(), b.order()));
         Tamperer tamperer = (from, message) -> message;
         final int[] chunksSent;
         final List<Integer> requestedFrom = new ArrayList<>();
@@ -86,7 +87,8 @@ class ContentTransferTest {
         void perform(int index) {
             Node node = nodes.get(index);
             handleEffects(index, node);
-            node.transfers.serve(Long.MAX_VALUE, now); // after handling effects, so that chunks that just arrived are forwarded too
+            node.transfers.serve(
+                    Long.MAX_VALUE, now); // after handling effects, so that chunks that just arrived are forwarded too
             handleEffects(index, node);
         }
 
@@ -174,7 +176,8 @@ class ContentTransferTest {
         Net net = new Net(5);
         byte[] bytes = bytes(size, 1);
         Content content = put(net, 0, bytes);
-        for (int i = 1; i < 5; i++) net.fetch(i, content, i - 1); // all but node 1 fetch from a node that has no chunk yet
+        for (int i = 1; i < 5; i++)
+            net.fetch(i, content, i - 1); // all but node 1 fetch from a node that has no chunk yet
         net.run(1_000 * MS);
         for (int i = 1; i < 5; i++) net.assertHas(i, bytes);
         assertThat(net.chunksSent()).isEqualTo(4 * content.id().chunks());

@@ -19,13 +19,13 @@ class EnvelopeTest {
     private static final byte[] NEW_KEY = key(2);
 
     private static byte[] key(int seed) {
-        byte[] key = new byte[KeyRing.KEY_BYTES];
+        byte[] key = new byte[EncryptionKeys.KEY_BYTES];
         Arrays.fill(key, (byte) seed);
         return key;
     }
 
     private static Envelope envelope(boolean encrypted) {
-        return new Envelope("c", encrypted ? KeyRing.of(OLD_KEY) : null, 42);
+        return new Envelope("c", encrypted ? EncryptionKeys.of(OLD_KEY) : null, 42);
     }
 
     private static byte[] pack(Envelope envelope, String body, int offset) {
@@ -109,8 +109,8 @@ class EnvelopeTest {
         assertRejects(envelope(false), encrypted, Reason.ENCRYPTION_MISMATCH);
         assertRejects(envelope(true), plaintext, Reason.ENCRYPTION_MISMATCH);
         assertRejects(new Envelope("d", null, 1), plaintext, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("d", KeyRing.of(OLD_KEY), 1), encrypted, Reason.OTHER_CLUSTER);
-        assertRejects(new Envelope("c", KeyRing.of(NEW_KEY), 1), encrypted, Reason.UNKNOWN_KEY);
+        assertRejects(new Envelope("d", EncryptionKeys.of(OLD_KEY), 1), encrypted, Reason.OTHER_CLUSTER);
+        assertRejects(new Envelope("c", EncryptionKeys.of(NEW_KEY), 1), encrypted, Reason.UNKNOWN_KEY);
         assertRejects(envelope(false), Arrays.copyOf(plaintext, 6), Reason.TRUNCATED);
         assertRejects(envelope(true), Arrays.copyOf(encrypted, 33), Reason.TRUNCATED);
         byte[] futureVersion = plaintext.clone();
@@ -126,24 +126,24 @@ class EnvelopeTest {
 
     @Test
     void anotherKeyUnderTheSameIdIsTriedToo() {
-        int keyId = KeyRing.of(OLD_KEY).ids().getFirst();
+        int keyId = EncryptionKeys.of(OLD_KEY).ids().getFirst();
         int seed = 3;
-        while (!KeyRing.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
+        while (!EncryptionKeys.of(numberedKey(seed)).ids().getFirst().equals(keyId)) seed++;
         byte[] collidingKey = numberedKey(seed);
         byte[] packet = pack(envelope(true), "x");
-        assertRejects(new Envelope("c", KeyRing.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
-        assertThat(unpack(new Envelope("c", KeyRing.of(collidingKey).install(OLD_KEY), 1), packet))
+        assertRejects(new Envelope("c", EncryptionKeys.of(collidingKey), 1), packet, Reason.DECRYPTION_FAILED);
+        assertThat(unpack(new Envelope("c", EncryptionKeys.of(collidingKey).install(OLD_KEY), 1), packet))
                 .isEqualTo("x");
     }
 
     private static byte[] numberedKey(int seed) {
-        return ByteBuffer.allocate(KeyRing.KEY_BYTES).putInt(seed).array();
+        return ByteBuffer.allocate(EncryptionKeys.KEY_BYTES).putInt(seed).array();
     }
 
     @Test
     void rotatingTheKeyNodeByNodeLosesNoPacket() {
         Envelope a = envelope(true);
-        Envelope b = new Envelope("c", KeyRing.of(OLD_KEY), 43);
+        Envelope b = new Envelope("c", EncryptionKeys.of(OLD_KEY), 43);
         Runnable bothWays = () -> {
             assertThat(unpack(b, pack(a, "from a"))).isEqualTo("from a");
             assertThat(unpack(a, pack(b, "from b"))).isEqualTo("from b");
@@ -156,7 +156,7 @@ class EnvelopeTest {
             node.changeKeys(ring -> ring.use(NEW_KEY));
             bothWays.run();
         }
-        byte[] late = pack(new Envelope("c", KeyRing.of(OLD_KEY), 44), "late");
+        byte[] late = pack(new Envelope("c", EncryptionKeys.of(OLD_KEY), 44), "late");
         assertThat(unpack(a, late)).isEqualTo("late");
         for (Envelope node : new Envelope[] {a, b}) {
             node.changeKeys(ring -> ring.remove(OLD_KEY));
@@ -167,15 +167,15 @@ class EnvelopeTest {
 
     @Test
     void aKeyRingRejectsAChangeThatWouldCutOffTheNode() {
-        KeyRing ring = KeyRing.of(OLD_KEY);
+        EncryptionKeys ring = EncryptionKeys.of(OLD_KEY);
         assertThat(ring.install(OLD_KEY)).isSameAs(ring);
         assertThatThrownBy(() -> ring.remove(OLD_KEY)).hasMessageContaining("use another one first");
         assertThatThrownBy(() -> ring.use(NEW_KEY)).hasMessageContaining("install it first");
         assertThatThrownBy(() -> ring.remove(NEW_KEY)).hasMessageContaining("install it first");
-        assertThatThrownBy(() -> KeyRing.of(new byte[16])).hasMessageContaining("32 bytes: 16");
-        KeyRing full = ring;
-        for (int i = 2; i <= KeyRing.MAX_KEYS; i++) full = full.install(key(i));
-        KeyRing last = full;
+        assertThatThrownBy(() -> EncryptionKeys.of(new byte[16])).hasMessageContaining("32 bytes: 16");
+        EncryptionKeys full = ring;
+        for (int i = 2; i <= EncryptionKeys.MAX_KEYS; i++) full = full.install(key(i));
+        EncryptionKeys last = full;
         assertThatThrownBy(() -> last.install(key(99))).hasMessageContaining("at most 8 keys");
         assertThatThrownBy(() -> envelope(false).changeKeys(none -> ring)).isInstanceOf(IllegalStateException.class);
     }
@@ -187,8 +187,8 @@ class EnvelopeTest {
 
     @Test
     void noNonceIsUsedTwice() {
-        Envelope first = new Envelope("c", KeyRing.of(OLD_KEY), 1);
-        Envelope other = new Envelope("c", KeyRing.of(OLD_KEY), 2);
+        Envelope first = new Envelope("c", EncryptionKeys.of(OLD_KEY), 1);
+        Envelope other = new Envelope("c", EncryptionKeys.of(OLD_KEY), 2);
         Set<ByteBuffer> nonces = new HashSet<>();
         int packets = 20_000;
         for (int i = 0; i < packets; i++) {
@@ -225,7 +225,7 @@ class EnvelopeTest {
         sender.beginPacket(packet);
         sender.finishPacket(packet.put((byte) 1), 0, Binding.MEMBER, false, 77, -1);
         packet.flip();
-        Envelope receiver = new Envelope("c", KeyRing.of(OLD_KEY), 7);
+        Envelope receiver = new Envelope("c", EncryptionKeys.of(OLD_KEY), 7);
         assertThat(receiver.body(packet, 77).remaining()).isEqualTo(1);
         assertThatThrownBy(() -> receiver.body(packet, 78)).isInstanceOf(MalformedPacketException.class);
         assertThat(receiver.salt(packet)).isEqualTo(sender.salt());

@@ -39,7 +39,9 @@ class ReplayWindowTest {
         assertThat(window.isNew(7, 299, 30 * second)).isTrue();
         assertThat(window.isNew(7, 261, 30 * second)).isTrue();
         assertThat(window.isNew(7, 199, 30 * second)).isFalse();
-        assertThat(window.isNew(7, 301, 300 * second)).as("the next packet after a long silence").isTrue();
+        assertThat(window.isNew(7, 301, 300 * second))
+                .as("the next packet after a long silence")
+                .isTrue();
         assertThat(window.isNew(7, 298, 300 * second)).isFalse();
     }
 }

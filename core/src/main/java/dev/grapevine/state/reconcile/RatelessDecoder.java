@@ -19,7 +19,8 @@ final class RatelessDecoder {
             new CodedSymbols(0, 64); // remote minus local symbols, minus the decoded ids; has spare capacity
     private int received;
     private final List<DecodedId> decoded = new ArrayList<>();
-    private final Deque<Integer> pureCandidates = new ArrayDeque<>(); // indexes of symbols that may be pure (hold exactly one id)
+    private final Deque<Integer> pureCandidates =
+            new ArrayDeque<>(); // indexes of symbols that may be pure (hold exactly one id)
     private boolean corrupt;
 
     /** A decoded id, with the index of the next symbol that contains it. */
@@ -45,7 +46,11 @@ final class RatelessDecoder {
 
     /** Returns whether the whole difference is known. */
     boolean isComplete() {
-        return received > 0 && !corrupt && residual.sums[0] == 0 && residual.checksums[0] == 0 && residual.counts[0] == 0;
+        return received > 0
+                && !corrupt
+                && residual.sums[0] == 0
+                && residual.checksums[0] == 0
+                && residual.counts[0] == 0;
     }
 
     /**
@@ -78,7 +83,8 @@ final class RatelessDecoder {
             int index = pureCandidates.pop();
             if (!mayBePure(index)) continue; // changed since it was queued
             long hash = RatelessEncoder.hash(residual.sums[index]);
-            if (residual.checksums[index] != RatelessEncoder.checksum(hash) || !RatelessEncoder.contains(hash, index)) continue;
+            if (residual.checksums[index] != RatelessEncoder.checksum(hash) || !RatelessEncoder.contains(hash, index))
+                continue;
             corrupt = decoded.size() >= received;
             if (corrupt) return;
             DecodedId decodedId = new DecodedId(residual.sums[index], residual.counts[index], hash);

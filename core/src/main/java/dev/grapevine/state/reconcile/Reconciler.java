@@ -59,7 +59,8 @@ public final class Reconciler {
     /** Maximum number of coded symbols of one exchange: enough for a million differences. */
     static final int MAX_SYMBOLS = 1_500_000;
 
-    private static final int MAX_ENCODERS = 2; // concurrent exchanges with their own encoder, which copies all ids; others get BUSY
+    private static final int MAX_ENCODERS =
+            2; // concurrent exchanges with their own encoder, which copies all ids; others get BUSY
     private static final int MAX_INCOMING = 64; // each takes about 3 KB
     private static final int MAX_ATTEMPTS = 3;
     private static final long[] NONE = {};
@@ -201,7 +202,9 @@ public final class Reconciler {
         boolean listIsCheaper = smallerSize <= ReconcileMessage.MAX_IDS && smallerSize < 1.4 * differences;
         if (differences == 0) return new StatusReply(number, Status.SAME);
         if (listIsCheaper)
-            return smallerSize < local.size() ? new StatusReply(number, Status.FEW) : new Listing(number, ids.toArray());
+            return smallerSize < local.size()
+                    ? new StatusReply(number, Status.FEW)
+                    : new Listing(number, ids.toArray());
         while (incoming.size() >= MAX_INCOMING) incoming.pollFirstEntry();
         incoming.put(from, new IncomingExchange(number, local.copy()));
         // Usually enough: 1.35 symbols per difference for large differences, 1.75 for small ones (Yang et al., SIGCOMM
@@ -246,7 +249,8 @@ public final class Reconciler {
         if (message instanceof Want want)
             return List.of(new Effect.Send(from, symbols(from, number, want.from(), want.count(), nowNanos)));
         OutgoingExchange exchange = outgoing;
-        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number) return List.of(); // stale response
+        if (exchange == null || !exchange.peer.equals(from) || exchange.number != number)
+            return List.of(); // stale response
         if (message instanceof Symbols symbols) return onSymbols(exchange, symbols.symbols(), nowNanos);
         if (message instanceof Listing listing)
             return end(exchange, Method.LISTING, ids.remoteOnly(listing.ids()), ids.localOnly(listing.ids()));

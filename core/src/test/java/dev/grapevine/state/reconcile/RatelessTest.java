@@ -82,7 +82,8 @@ class RatelessTest {
         Fields out = Fields.growingWriter();
         symbols.visitFields(out, 3, 20, 5000);
         ByteBuffer bytes = ByteBuffer.wrap(out.toByteArray());
-        assertThat(bytes.remaining()).isLessThan(20 * 15); // counts are sent as small deviations from their expected values
+        assertThat(bytes.remaining())
+                .isLessThan(20 * 15); // counts are sent as small deviations from their expected values
         CodedSymbols decoded = symbols.visitFields(Fields.reader(bytes.duplicate()), 3, 20, 5000);
         assertThat(decoded.sums).isEqualTo(symbols.sums);
         assertThat(decoded.checksums).isEqualTo(symbols.checksums);

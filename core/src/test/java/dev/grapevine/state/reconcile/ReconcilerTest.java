@@ -102,7 +102,8 @@ class ReconcilerTest {
             assertBothHaveUnion(pair, sets);
             long[] commonIds = Arrays.copyOf(sets.local(), common);
             assertThat(pair.lackedByResponder)
-                    .doesNotContainAnyElementsOf(Arrays.stream(commonIds).boxed().toList());
+                    .doesNotContainAnyElementsOf(
+                            Arrays.stream(commonIds).boxed().toList());
         }
     }
 
