@@ -1,7 +1,7 @@
 /**
  * Runs any machine on a virtual network and in virtual time, with faults, invariants, and epidemics of a billion nodes.
  */
-@SuppressWarnings("module") // that program is built after this module
+@SuppressWarnings("module") // the CLI module is compiled after this one
 module dev.grapevine.sim {
     requires transitive dev.grapevine.core;
     requires static transitive org.jspecify;

@@ -4,14 +4,14 @@ import dev.grapevine.core.Address;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
 /**
- * The data that a new machine starts with.
+ * What a machine is given when it starts.
  *
  * @param host the index of its host
- * @param address where it listens
+ * @param address its listen address
  * @param boots how many machines this host has started before
- * @param epochMillis the host's wall clock
- * @param random the machine's own random numbers; fresh at every start
- * @param disk the data that an earlier machine on this host left; empty at first and after a restart without disk
+ * @param epochMillis the host's wall-clock time
+ * @param random the machine's generator, new at every start
+ * @param disk data left by earlier machines on this host; empty at first and after a restart without disk
  */
 public record BootContext(
         int host, Address address, int boots, long epochMillis, SplittableGenerator random, Disk disk) {}

@@ -2,43 +2,43 @@ package dev.grapevine.sim;
 
 import org.jspecify.annotations.Nullable;
 
-/** The outcome of a command to a machine. The simulation fills it in while it runs. */
+/** The eventual result of a command to a machine, completed while the simulation runs. */
 public final class CommandResult {
     private @Nullable Object result;
     private @Nullable String rejectionReason;
     private @Nullable IllegalArgumentException invalidArgument;
     private Runnable callback = () -> {};
 
-    /** Whether the machine has answered or refused. */
+    /** Returns whether the machine has completed or rejected the command. */
     public boolean isDone() {
         return result != null || rejectionReason != null;
     }
 
     /**
-     * The answer.
+     * Returns the result.
      *
-     * @throws IllegalStateException if there is none yet or the command was refused
+     * @throws IllegalStateException if the command is pending or was rejected
      */
     public Object result() {
         if (result == null)
             throw new IllegalStateException(
-                    rejectionReason == null ? "the command is not answered yet" : "refused: " + rejectionReason);
+                    rejectionReason == null ? "the command is still pending" : "rejected: " + rejectionReason);
         return result;
     }
 
-    /** Why the command was refused; null if it was not. */
+    /** Returns why the command was rejected, or null if it was not. */
     public @Nullable String rejectionReason() {
         return rejectionReason;
     }
 
-    /** The machine's exception if the command broke a documented limit; otherwise null. */
+    /** Returns the machine's exception if the command had an invalid argument, otherwise null. */
     public @Nullable IllegalArgumentException invalidArgument() {
         return invalidArgument;
     }
 
     /**
-     * Runs {@code follower} once the machine has answered or refused. The machine is still at work then, so the
-     * follower must not give it any input.
+     * Runs {@code callback} once the command is completed or rejected. The callback runs inside the driver and must not
+     * give the machine an input.
      */
     public void whenDone(Runnable callback) {
         this.callback = callback;

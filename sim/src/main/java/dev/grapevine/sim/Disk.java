@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 public final class Disk {
     private final Map<String, Object> files = new LinkedHashMap<>();
 
-    /** Stores {@code value}, which must never change afterwards. */
+    /** Stores {@code value}, which must be immutable. */
     public void write(String name, Object value) {
         files.put(name, value);
     }
 
-    /** The value stored under {@code name}; null if there is none. */
+    /** Returns the value stored under {@code name}, or null. */
     public @Nullable Object read(String name) {
         return files.get(name);
     }
@@ -24,7 +24,7 @@ public final class Disk {
         files.remove(name);
     }
 
-    /** All stored values, by name, in the order in which the names were first written; a view. */
+    /** Returns an unmodifiable view of all stored values, in insertion order. */
     public Map<String, Object> files() {
         return Collections.unmodifiableMap(files);
     }
@@ -39,7 +39,7 @@ public final class Disk {
         return copy;
     }
 
-    void becomes(Disk other) {
+    void restoreFrom(Disk other) {
         files.clear();
         files.putAll(other.files);
     }

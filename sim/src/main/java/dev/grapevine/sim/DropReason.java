@@ -1,19 +1,19 @@
 package dev.grapevine.sim;
 
-/** Why a datagram did not arrive. */
+/** The reason why a datagram was dropped. */
 public enum DropReason {
-    /** The link lost the datagram. */
+    /** Random packet loss. */
     LOSS,
-    /** A partition or another cut stopped the datagram. */
+    /** A partition blocked the datagram. */
     PARTITION,
-    /** The datagram was larger than the link carries. */
+    /** The datagram exceeded the link's MTU. */
     TOO_LARGE,
     /** No host has the address. */
     NO_SUCH_HOST,
     /** The host exists but runs no machine. */
     NO_LISTENER,
-    /** The sender's queue was full: it sent more than its bandwidth carries. */
+    /** The sender exceeded its bandwidth and its queue overflowed. */
     SENDER_QUEUE_FULL,
-    /** The receiver was paused or slow for so long that its buffer was full. */
+    /** The receiver was paused or slow, and its socket buffer overflowed. */
     RECEIVE_BUFFER_FULL
 }

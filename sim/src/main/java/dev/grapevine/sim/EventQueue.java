@@ -4,12 +4,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending events of a simulation, ordered by {@code (atNanos, sequence)}. A four-ary heap over primitive arrays,
- * whose entries point into recycled slots: nothing is boxed, and nothing is allocated per event once the arrays have
- * grown.
+ * Priority queue of pending events, ordered by {@code (atNanos, sequence)}. Implemented as a 4-ary heap over primitive
+ * arrays with recycled payload slots, so it neither boxes nor allocates once the arrays have grown.
  */
 final class EventQueue {
-    /** Kinds of events. The agenda only stores them. */
+    /** Event kinds; opaque to the queue. */
     static final byte TICK = 0;
 
     static final byte DATAGRAM = 1;
@@ -23,13 +22,13 @@ final class EventQueue {
     private static final int SLOT_BITS = 24;
     private static final int MAX_SLOTS = 1 << SLOT_BITS;
 
-    // The heap: the time, and the sequence above the slot, so that comparing two longs settles the order.
+    // The heap. A key packs the sequence number above the slot index, so ordering needs only two long comparisons.
     private long[] times = new long[1024];
     private long[] keys = new long[1024];
     private int size;
     private long sequence;
 
-    // The slots.
+    // Payload slots.
     private byte[] kinds = new byte[1024];
     private int[] hosts = new int[1024];
     private int[] epochs = new int[1024];
@@ -62,7 +61,7 @@ final class EventQueue {
         siftUp(size++, atNanos, sequence++ << SLOT_BITS | slot);
     }
 
-    /** Takes the first entry into this object's fields; false if there is none. */
+    /** Removes the earliest event and copies it into this object's fields. Returns false if the queue is empty. */
     boolean poll() {
         if (size == 0) return false;
         atNanos = times[0];
@@ -79,7 +78,7 @@ final class EventQueue {
         return true;
     }
 
-    /** When the first entry is due; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the time of the earliest event, or {@link Long#MAX_VALUE} if the queue is empty. */
     long nextNanos() {
         return size == 0 ? Long.MAX_VALUE : times[0];
     }
@@ -91,45 +90,45 @@ final class EventQueue {
     private int newSlot() {
         if (slots == MAX_SLOTS) throw new IllegalStateException("more than " + MAX_SLOTS + " events are pending");
         if (slots == kinds.length) {
-            int more = slots * 2;
-            kinds = Arrays.copyOf(kinds, more);
-            hosts = Arrays.copyOf(hosts, more);
-            epochs = Arrays.copyOf(epochs, more);
-            items = Arrays.copyOf(items, more);
+            int capacity = slots * 2;
+            kinds = Arrays.copyOf(kinds, capacity);
+            hosts = Arrays.copyOf(hosts, capacity);
+            epochs = Arrays.copyOf(epochs, capacity);
+            items = Arrays.copyOf(items, capacity);
         }
         return slots++;
     }
 
     private void siftUp(int from, long time, long key) {
-        int at = from;
-        while (at > 0) {
-            int parent = at - 1 >>> 2;
+        int index = from;
+        while (index > 0) {
+            int parent = index - 1 >>> 2;
             if (times[parent] < time || times[parent] == time && keys[parent] < key) break;
-            times[at] = times[parent];
-            keys[at] = keys[parent];
-            at = parent;
+            times[index] = times[parent];
+            keys[index] = keys[parent];
+            index = parent;
         }
-        times[at] = time;
-        keys[at] = key;
+        times[index] = time;
+        keys[index] = key;
     }
 
     private void siftDown(long time, long key) {
-        int at = 0;
+        int index = 0;
         while (true) {
-            int first = (at << 2) + 1;
+            int first = (index << 2) + 1;
             if (first >= size) break;
-            int least = first;
+            int smallest = first;
             int end = Math.min(first + 4, size);
             for (int child = first + 1; child < end; child++) {
-                if (times[child] < times[least] || times[child] == times[least] && keys[child] < keys[least])
-                    least = child;
+                if (times[child] < times[smallest] || times[child] == times[smallest] && keys[child] < keys[smallest])
+                    smallest = child;
             }
-            if (time < times[least] || time == times[least] && key < keys[least]) break;
-            times[at] = times[least];
-            keys[at] = keys[least];
-            at = least;
+            if (time < times[smallest] || time == times[smallest] && key < keys[smallest]) break;
+            times[index] = times[smallest];
+            keys[index] = keys[smallest];
+            index = smallest;
         }
-        times[at] = time;
-        keys[at] = key;
+        times[index] = time;
+        keys[index] = key;
     }
 }

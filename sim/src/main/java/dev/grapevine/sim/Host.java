@@ -9,25 +9,25 @@ import java.util.Map;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A place on the virtual network that runs a machine, with its own clock, disk, queues and random numbers. */
+/** A simulated host. It runs one machine and has its own clock, disk, queues and random generators. */
 public final class Host {
     /**
-     * An input that waits because the machine is paused, blocked or busy. A datagram keeps its packet until it is
+     * An input queued while the machine is paused, blocked or busy. A datagram holds its pooled packet until it is
      * handled.
      */
-    record Waiting(Input input, @Nullable Packet packet) {}
+    record QueuedInput(Input input, @Nullable Packet packet) {}
 
     /** The state of a host's machine. */
     public enum State {
         /** The host was added, but its machine has not started yet. */
         WAITING,
-        /** The machine runs. */
+        /** The machine is running. */
         RUNNING,
-        /** The machine is stopped for a while, and notices that afterwards (SIGSTOP, a long garbage collection). */
+        /** The process is stalled (SIGSTOP, a long GC pause) and can detect the pause afterwards. */
         PAUSED,
-        /** The process ended. The host refuses connections. */
+        /** The process has exited. The host refuses connections. */
         CRASHED,
-        /** The host is silent. */
+        /** The host is powered off and does not respond. */
         OFF
     }
 
@@ -38,9 +38,9 @@ public final class Host {
     final HostClock clock = new HostClock();
     final Disk disk = new Disk();
     final Traffic traffic = new Traffic();
-    final ArrayDeque<Waiting> backlog = new ArrayDeque<>();
-    final ArrayDeque<Packet> heldBack = new ArrayDeque<>();
-    final ArrayDeque<Packet> heldIn = new ArrayDeque<>();
+    final ArrayDeque<QueuedInput> backlog = new ArrayDeque<>();
+    final ArrayDeque<Packet> blockedOutbound = new ArrayDeque<>();
+    final ArrayDeque<Packet> blockedInbound = new ArrayDeque<>();
     final Map<Long, TcpEndpoint> streams = new HashMap<>(); // looked up by id; iterated only in the order of ids
     Address address;
     State state = State.WAITING;
@@ -53,16 +53,16 @@ public final class Host {
     long tickAtNanos = Long.MAX_VALUE;
     long wallClockDueNanos; // by the host's own clock
     long pausedAtNanos;
-    long waitingBytes;
+    long backlogBytes;
     boolean blocked;
     boolean suspended;
-    long costNanos;
+    long processingNanos;
     long busyUntilNanos;
     boolean workScheduled;
-    boolean tickWaits;
+    boolean tickQueued;
     long wallOffsetMillis;
-    Loss lossOut = Loss.NONE;
-    Loss lossIn = Loss.NONE;
+    Loss outboundLoss = Loss.NONE;
+    Loss inboundLoss = Loss.NONE;
     long bytesPerSecond;
     long uplinkFreeNanos;
     long nextAcceptedStream = -1;
@@ -77,7 +77,7 @@ public final class Host {
         linkRandom = random.split();
     }
 
-    /** The host's place in the order of adding, from 0. */
+    /** Returns the host's zero-based index, in the order in which hosts were added. */
     public int index() {
         return index;
     }
@@ -92,7 +92,7 @@ public final class Host {
         return state;
     }
 
-    /** Whether the host's machine runs (paused counts as not running). */
+    /** Returns whether the host's machine is running and not paused. */
     public boolean isRunning() {
         return state == State.RUNNING;
     }
@@ -102,17 +102,17 @@ public final class Host {
         return state == State.RUNNING || state == State.PAUSED;
     }
 
-    /** Whether the host's traffic waits, the host loses more than its links do, or its machine is slow. */
+    /** Returns whether the host is blocked, slowed down, or has packet loss in addition to that of its links. */
     public boolean isImpaired() {
-        return blocked || costNanos > 0 || !lossOut.equals(Loss.NONE) || !lossIn.equals(Loss.NONE);
+        return blocked || processingNanos > 0 || !outboundLoss.equals(Loss.NONE) || !inboundLoss.equals(Loss.NONE);
     }
 
-    /** How often this host has started a machine. */
+    /** Returns how many times this host has started a machine. */
     public int boots() {
         return boots;
     }
 
-    /** The machine; null while there is none. Read it, but never call {@code handle}. */
+    /** Returns the machine, or null if the host is down. Callers may inspect it but must not call {@code handle}. */
     public @Nullable Machine machine() {
         return machine;
     }

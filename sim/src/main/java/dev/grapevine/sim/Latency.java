@@ -2,54 +2,54 @@ package dev.grapevine.sim;
 
 import java.util.random.RandomGenerator;
 
-/** How long a packet travels between two hosts, before jitter, reordering and queues. */
+/** A model of the one-way latency between two hosts, excluding jitter, reordering and queueing. */
 public sealed interface Latency {
     /**
-     * Draws the time from host {@code from} to host {@code to} (their indexes).
+     * Samples the latency between the hosts with the given indexes.
      *
      * @return nanoseconds, {@code >= 0}
      */
-    long drawNanos(int from, int to, RandomGenerator random);
+    long sampleNanos(int from, int to, RandomGenerator random);
 
-    /** Always the same. */
+    /** A fixed latency. */
     record Constant(long nanos) implements Latency {
         public Constant {
-            if (nanos < 0) throw new IllegalArgumentException("latency " + nanos + " ns is negative");
+            if (nanos < 0) throw new IllegalArgumentException("latency must not be negative: " + nanos + " ns");
         }
 
         @Override
-        public long drawNanos(int from, int to, RandomGenerator random) {
+        public long sampleNanos(int from, int to, RandomGenerator random) {
             return nanos;
         }
     }
 
-    /** Anything from {@code minNanos} to {@code maxNanos}, both included, equally likely. */
+    /** Uniformly distributed between {@code minNanos} and {@code maxNanos}, inclusive. */
     record Uniform(long minNanos, long maxNanos) implements Latency {
         public Uniform {
             if (minNanos < 0 || maxNanos < minNanos)
-                throw new IllegalArgumentException("latency from " + minNanos + " to " + maxNanos + " ns is no range");
+                throw new IllegalArgumentException("invalid latency range: " + minNanos + ".." + maxNanos + " ns");
         }
 
         @Override
-        public long drawNanos(int from, int to, RandomGenerator random) {
+        public long sampleNanos(int from, int to, RandomGenerator random) {
             return minNanos == maxNanos ? minNanos : random.nextLong(minNanos, maxNanos + 1);
         }
     }
 
     /**
-     * Log-normal, the usual shape of round trips: most near the median, a long tail above.
+     * Log-normally distributed, the usual long-tailed shape of round-trip times.
      *
      * @param medianNanos nanoseconds, {@code > 0}
-     * @param sigma deviation of the logarithm, {@code 0..3}; 0.1 is a quiet network, 0.5 a busy one
+     * @param sigma standard deviation of the logarithm, {@code 0..3}; 0.1 is a quiet network, 0.5 a busy one
      */
     record LogNormal(long medianNanos, double sigma) implements Latency {
         public LogNormal {
-            if (medianNanos <= 0) throw new IllegalArgumentException("median " + medianNanos + " ns is not positive");
-            if (!(sigma >= 0 && sigma <= 3)) throw new IllegalArgumentException("sigma " + sigma + " is not in 0..3");
+            if (medianNanos <= 0) throw new IllegalArgumentException("medianNanos must be positive: " + medianNanos);
+            if (!(sigma >= 0 && sigma <= 3)) throw new IllegalArgumentException("sigma must be in 0..3: " + sigma);
         }
 
         @Override
-        public long drawNanos(int from, int to, RandomGenerator random) {
+        public long sampleNanos(int from, int to, RandomGenerator random) {
             return (long) (medianNanos * StrictMath.exp(sigma * Rng.gaussian(random)));
         }
     }
@@ -61,43 +61,43 @@ public sealed interface Latency {
      */
     record Matrix(long[][] nanos) implements Latency {
         public Matrix {
-            if (nanos.length == 0) throw new IllegalArgumentException("a latency matrix needs a row");
+            if (nanos.length == 0) throw new IllegalArgumentException("a latency matrix must not be empty");
             for (long[] row : nanos) {
                 if (row.length != nanos.length) throw new IllegalArgumentException("a latency matrix must be square");
                 for (long entry : row)
-                    if (entry < 0) throw new IllegalArgumentException("latency " + entry + " ns is negative");
+                    if (entry < 0) throw new IllegalArgumentException("latency must not be negative: " + entry + " ns");
             }
         }
 
         @Override
-        public long drawNanos(int from, int to, RandomGenerator random) {
+        public long sampleNanos(int from, int to, RandomGenerator random) {
             return nanos[from % nanos.length][to % nanos.length];
         }
     }
 
     /**
-     * Places hosts at random in a square. A packet takes a base time, plus the time for the distance. The place follows
-     * from the host's index and the seed, so a host keeps its place when others are added.
+     * Places hosts at random in a square; latency is a base plus a term proportional to the distance. A position
+     * depends only on the host's index and the seed, so adding hosts does not move existing ones.
      *
-     * @param baseNanos the time at no distance, {@code >= 0}
-     * @param sideNanos the time along one side of the square, {@code >= 0}
-     * @param seed picks the places
+     * @param baseNanos the latency at zero distance, {@code >= 0}
+     * @param sideNanos the latency along one side of the square, {@code >= 0}
+     * @param seed determines the positions
      */
     record Distance(long baseNanos, long sideNanos, long seed) implements Latency {
         public Distance {
             if (baseNanos < 0 || sideNanos < 0)
-                throw new IllegalArgumentException("latency " + baseNanos + " + " + sideNanos + " ns is negative");
+                throw new IllegalArgumentException("baseNanos and sideNanos must not be negative: " + baseNanos + ", " + sideNanos);
         }
 
         @Override
-        public long drawNanos(int from, int to, RandomGenerator random) {
-            double x = place(from, 1) - place(to, 1);
-            double y = place(from, 2) - place(to, 2);
+        public long sampleNanos(int from, int to, RandomGenerator random) {
+            double x = coordinate(from, 1) - coordinate(to, 1);
+            double y = coordinate(from, 2) - coordinate(to, 2);
             return baseNanos + (long) (sideNanos * StrictMath.sqrt(x * x + y * y));
         }
 
         /** A coordinate in {@code [0, 1)}. */
-        private double place(int host, int axis) {
+        private double coordinate(int host, int axis) {
             return (TraceHash.mix(seed, host * 4L + axis) >>> 11) * 0x1p-53;
         }
     }

@@ -1,11 +1,8 @@
 package dev.grapevine.sim;
 
-/**
- * Which datagrams a link loses. Streams have the same losses, but see them as delays, since their segments are sent
- * again.
- */
+/** A packet loss model. It applies to TCP as well, where retransmission turns loss into delay. */
 public sealed interface Loss {
-    /** Nothing is lost. */
+    /** No loss. */
     Loss NONE = new Independent(0);
 
     /** Each datagram is lost with the same probability, independent of the others. */
@@ -16,14 +13,14 @@ public sealed interface Loss {
     }
 
     /**
-     * Losses come in bursts (Gilbert 1960, Elliott 1963): every directed pair of hosts has a good and a bad state, and
-     * each datagram may change it. The mean burst is {@code 1 / toGood} datagrams long, and the share of bad time is
-     * {@code toBad / (toBad + toGood)}.
+     * Bursty loss in the Gilbert-Elliott model (Gilbert 1960, Elliott 1963): each directed pair of hosts is in a good
+     * or a bad state, and each datagram may trigger a transition. The mean burst length is {@code 1 / toGood}
+     * datagrams, and the fraction of time in the bad state is {@code toBad / (toBad + toGood)}.
      *
-     * @param toBad probability per datagram of turning bad, {@code 0..1}
-     * @param toGood probability per datagram of turning good, {@code 0..1}
-     * @param lossGood loss while good, {@code 0..1}
-     * @param lossBad loss while bad, {@code 0..1}
+     * @param toBad probability per datagram of entering the bad state, {@code 0..1}
+     * @param toGood probability per datagram of entering the good state, {@code 0..1}
+     * @param lossGood loss rate in the good state, {@code 0..1}
+     * @param lossBad loss rate in the bad state, {@code 0..1}
      */
     record Bursty(double toBad, double toGood, double lossGood, double lossBad) implements Loss {
         public Bursty {
@@ -35,6 +32,6 @@ public sealed interface Loss {
     }
 
     private static void checkProbability(String name, double value) {
-        if (!(value >= 0 && value <= 1)) throw new IllegalArgumentException(name + " " + value + " is not in 0..1");
+        if (!(value >= 0 && value <= 1)) throw new IllegalArgumentException(name + " must be in 0..1: " + value);
     }
 }

@@ -11,47 +11,47 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the machines: starts and stops them, gives them their inputs in turn, and performs their effects. */
+/** The simulator's driver: starts and stops machines, feeds them inputs one at a time, and performs their effects. */
 final class MachineDriver {
-    /** A reply that a host's machine still owes. */
-    private record Open(Host host, CommandResult reply) {}
+    /** A command that a machine has received but not yet completed. */
+    private record PendingCommand(Host host, CommandResult reply) {}
 
-    /** A command on its way to a machine. */
-    record Asked(long id, Command command, CommandResult reply) {}
+    /** A command that is queued for a machine. */
+    record QueuedCommand(long id, Command command, CommandResult reply) {}
 
     /** Wall clocks start in November 2023, so that generations look realistic. */
     private static final long EPOCH_MILLIS = 1_700_000_000_000L;
 
     private static final long MS = 1_000_000L;
     private static final long SECOND = 1_000 * MS;
-    /** A pause shorter than this goes unnoticed, as in the real driver. */
-    private static final long PAUSE_NOTICE_NANOS = 100 * MS;
+    /** Shorter pauses are not reported to the machine, as in the socket driver. */
+    private static final long PAUSE_THRESHOLD_NANOS = 100 * MS;
     /** Linux's default socket buffer. Each datagram takes its bytes plus an overhead. */
     private static final long RECEIVE_BUFFER_BYTES = 212_992;
 
     private static final int PACKET_OVERHEAD_BYTES = 512;
-    /** Ticks in one instant after which a machine counts as spinning. */
+    /** Number of ticks at one instant after which a machine counts as livelocked. */
     private static final int MAX_SPINS = 10_000;
 
     private static final Input.Tick TICK = new Input.Tick();
 
     private final Simulation simulation;
     private final Effects effects = new Effects();
-    private final Map<Long, Open> replies = new LinkedHashMap<>();
+    private final Map<Long, PendingCommand> pendingCommands = new LinkedHashMap<>();
     private boolean handling;
 
     MachineDriver(Simulation simulation) {
         this.simulation = simulation;
     }
 
-    // Starting and stopping.
+    // Lifecycle.
 
     void bootIfNew(Host host, int epoch) {
         if (host.epoch == epoch && host.state == Host.State.WAITING) boot(host);
     }
 
     void boot(Host host) {
-        if (host.isUp()) throw new IllegalStateException(host + " runs already");
+        if (host.isUp()) throw new IllegalStateException(host + " is already running");
         long now = simulation.nowNanos();
         host.epoch++;
         host.clock.restart(now);
@@ -59,19 +59,19 @@ final class MachineDriver {
         host.tickAtNanos = Long.MAX_VALUE;
         host.wallClockDueNanos = 0;
         host.nextAcceptedStream = -1;
-        simulation.happened(host, host.boots == 0 ? "starts" : "starts again");
+        simulation.hostEvent(host, host.boots == 0 ? "starts" : "restarts");
         BootContext start = new BootContext(
                 host.index, host.address, host.boots, wallMillis(host), host.machineRandom.split(), host.disk);
         host.boots++;
         host.machine = host.factory.start(start);
         // The first tick starts a machine; commands come later.
-        if (host.machine.nextDeadlineNanos() <= 0) give(host, TICK, null);
-        wake(host);
+        if (host.machine.nextDeadlineNanos() <= 0) deliver(host, TICK, null);
+        scheduleTick(host);
     }
 
     void stop(Host host, Host.State state) {
-        if (!host.isUp() && host.state != Host.State.CRASHED) throw new IllegalStateException(host + " does not run");
-        simulation.happened(host, state == Host.State.OFF ? "is off" : "crashes");
+        if (!host.isUp() && host.state != Host.State.CRASHED) throw new IllegalStateException(host + " is not running");
+        simulation.hostEvent(host, state == Host.State.OFF ? "powers off" : "crashes");
         host.epoch++;
         host.state = state;
         host.machine = null;
@@ -79,44 +79,44 @@ final class MachineDriver {
         host.busyUntilNanos = 0;
         host.suspended = false;
         host.workScheduled = false;
-        host.tickWaits = false;
-        for (Host.Waiting waiting; (waiting = host.backlog.poll()) != null; ) release(waiting.packet());
-        host.waitingBytes = 0;
-        for (Packet held; (held = host.heldIn.poll()) != null; ) release(held);
-        simulation.datagrams().discard(host);
-        simulation.streams().abandon(host, state == Host.State.CRASHED);
-        List<CommandResult> lost = new ArrayList<>();
-        replies.values().removeIf(open -> open.host() == host && lost.add(open.reply()));
-        for (CommandResult reply : lost) reply.reject("the machine on " + host + " has stopped");
+        host.tickQueued = false;
+        for (Host.QueuedInput queued; (queued = host.backlog.poll()) != null; ) release(queued.packet());
+        host.backlogBytes = 0;
+        for (Packet blocked; (blocked = host.blockedInbound.poll()) != null; ) release(blocked);
+        simulation.udp().discard(host);
+        simulation.tcp().abandon(host, state == Host.State.CRASHED);
+        List<CommandResult> aborted = new ArrayList<>();
+        pendingCommands.values().removeIf(pending -> pending.host() == host && aborted.add(pending.reply()));
+        for (CommandResult reply : aborted) reply.reject("the machine on " + host + " has stopped");
     }
 
     void pause(Host host) {
         if (host.state != Host.State.RUNNING) return;
-        simulation.happened(host, "pauses");
+        simulation.hostEvent(host, "pauses");
         host.state = Host.State.PAUSED;
         host.pausedAtNanos = simulation.nowNanos();
     }
 
     void resume(Host host) {
         if (host.state != Host.State.PAUSED) return;
-        simulation.happened(host, "resumes");
+        simulation.hostEvent(host, "resumes");
         host.state = Host.State.RUNNING;
         long now = simulation.nowNanos();
         if (host.suspended) {
-            host.clock.stoodStill(now - host.pausedAtNanos);
+            host.clock.suspendedFor(now - host.pausedAtNanos);
             host.wallClockDueNanos = 0;
         }
         host.suspended = false;
-        long asked =
+        long dueNanos =
                 Math.max(host.pausedAtNanos, host.clock.simNanos(machineOf(host).nextDeadlineNanos()));
-        long lost = host.clock.localNanos(now) - host.clock.localNanos(Math.min(now, asked));
-        if (lost > PAUSE_NOTICE_NANOS) run(host, new Input.Paused(lost), null);
-        if (host.costNanos > 0) {
+        long pausedNanos = host.clock.localNanos(now) - host.clock.localNanos(Math.min(now, dueNanos));
+        if (pausedNanos > PAUSE_THRESHOLD_NANOS) run(host, new Input.Paused(pausedNanos), null);
+        if (host.processingNanos > 0) {
             scheduleWork(host);
         } else {
-            while (host.state == Host.State.RUNNING && !host.backlog.isEmpty()) runFirst(host);
+            while (host.state == Host.State.RUNNING && !host.backlog.isEmpty()) runNextQueued(host);
         }
-        wake(host);
+        scheduleTick(host);
     }
 
     // Inputs.
@@ -125,113 +125,113 @@ final class MachineDriver {
         if (host.epoch != epoch || host.tickAtNanos != simulation.nowNanos()) return;
         host.tickAtNanos = Long.MAX_VALUE;
         if (host.state != Host.State.RUNNING) return;
-        if (machineOf(host).nextDeadlineNanos() <= host.clock.localNanos(simulation.nowNanos())) give(host, TICK, null);
-        else wake(host);
+        if (machineOf(host).nextDeadlineNanos() <= host.clock.localNanos(simulation.nowNanos())) deliver(host, TICK, null);
+        else scheduleTick(host);
     }
 
-    void ask(Host host, int epoch, Asked asked) {
+    void submit(Host host, int epoch, QueuedCommand command) {
         if (!host.isUp() || host.epoch != epoch && host.boots > 1) {
-            asked.reply().reject("no machine runs on " + host);
+            command.reply().reject("no machine is running on " + host);
             return;
         }
-        replies.put(asked.id(), new Open(host, asked.reply()));
-        give(host, new Input.CommandReceived(asked.id(), asked.command()), null);
+        pendingCommands.put(command.id(), new PendingCommand(host, command.reply()));
+        deliver(host, new Input.CommandReceived(command.id(), command.command()), null);
     }
 
     void resolved(Host host, int epoch, Input.Resolved resolved) {
-        if (host.epoch == epoch) give(host, resolved, null);
+        if (host.epoch == epoch) deliver(host, resolved, null);
     }
 
-    /** Gives an input now, or queues it while the machine cannot take it. */
-    void give(Host host, Input input, @Nullable Packet packet) {
+    /** Delivers an input now, or queues it if the machine is paused or busy. */
+    void deliver(Host host, Input input, @Nullable Packet packet) {
         if (!host.isUp()) {
             release(packet);
         } else if (host.state == Host.State.RUNNING
                 && host.backlog.isEmpty()
                 && simulation.nowNanos() >= host.busyUntilNanos) {
             run(host, input, packet);
-            wake(host);
+            scheduleTick(host);
         } else {
-            await(host, input, packet);
+            enqueue(host, input, packet);
         }
     }
 
-    /** A slow host handles its next waiting input. */
-    void work(Host host, int epoch) {
+    /** Handles the next queued input of a slow host. */
+    void processBacklog(Host host, int epoch) {
         if (host.epoch != epoch) return;
         host.workScheduled = false;
         if (host.state != Host.State.RUNNING || host.backlog.isEmpty()) return;
-        runFirst(host);
+        runNextQueued(host);
         if (!host.backlog.isEmpty()) scheduleWork(host);
-        wake(host);
+        scheduleTick(host);
     }
 
-    /** Makes sure that the machine gets a tick at its deadline. */
-    void wake(Host host) {
+    /** Schedules a tick for the machine's next deadline. */
+    void scheduleTick(Host host) {
         Machine machine = host.machine;
         if (machine == null || host.state != Host.State.RUNNING) return;
         long deadline = machine.nextDeadlineNanos();
         if (deadline == Long.MAX_VALUE) return;
-        long at = Math.max(simulation.nowNanos(), host.clock.simNanos(deadline));
-        if (at >= host.tickAtNanos || at == Long.MAX_VALUE) return;
-        host.tickAtNanos = at;
-        simulation.agenda().add(at, EventQueue.TICK, host.index, host.epoch, null);
+        long atNanos = Math.max(simulation.nowNanos(), host.clock.simNanos(deadline));
+        if (atNanos >= host.tickAtNanos || atNanos == Long.MAX_VALUE) return;
+        host.tickAtNanos = atNanos;
+        simulation.eventQueue().add(atNanos, EventQueue.TICK, host.index, host.epoch, null);
     }
 
     long wallMillis(Host host) {
         return EPOCH_MILLIS + host.clock.wallNanos(simulation.nowNanos()) / MS + host.wallOffsetMillis;
     }
 
-    private void await(Host host, Input input, @Nullable Packet packet) {
+    private void enqueue(Host host, Input input, @Nullable Packet packet) {
         if (input instanceof Input.Tick) {
-            if (host.tickWaits) return;
-            host.tickWaits = true;
+            if (host.tickQueued) return;
+            host.tickQueued = true;
         }
         if (packet != null) {
             int bytes = packet.sizeBytes + PACKET_OVERHEAD_BYTES;
-            if (host.waitingBytes + bytes > RECEIVE_BUFFER_BYTES) {
+            if (host.backlogBytes + bytes > RECEIVE_BUFFER_BYTES) {
                 Host from = simulation.hosts().get(packet.fromHost);
                 simulation.dropped(from, packet.to, packet.sizeBytes, DropReason.RECEIVE_BUFFER_FULL);
                 release(packet);
                 return;
             }
-            host.waitingBytes += bytes;
+            host.backlogBytes += bytes;
         }
-        host.backlog.add(new Host.Waiting(input, packet));
+        host.backlog.add(new Host.QueuedInput(input, packet));
         if (host.state == Host.State.RUNNING) scheduleWork(host);
     }
 
     private void scheduleWork(Host host) {
         if (host.workScheduled) return;
         host.workScheduled = true;
-        long at = Math.max(simulation.nowNanos(), host.busyUntilNanos);
-        simulation.agenda().add(at, EventQueue.WORK, host.index, host.epoch, null);
+        long atNanos = Math.max(simulation.nowNanos(), host.busyUntilNanos);
+        simulation.eventQueue().add(atNanos, EventQueue.WORK, host.index, host.epoch, null);
     }
 
-    private void runFirst(Host host) {
-        Host.Waiting waiting = host.backlog.removeFirst();
-        Packet packet = waiting.packet();
-        if (packet != null) host.waitingBytes -= packet.sizeBytes + PACKET_OVERHEAD_BYTES;
-        if (waiting.input() instanceof Input.Tick) host.tickWaits = false;
-        run(host, waiting.input(), packet);
+    private void runNextQueued(Host host) {
+        Host.QueuedInput queued = host.backlog.removeFirst();
+        Packet packet = queued.packet();
+        if (packet != null) host.backlogBytes -= packet.sizeBytes + PACKET_OVERHEAD_BYTES;
+        if (queued.input() instanceof Input.Tick) host.tickQueued = false;
+        run(host, queued.input(), packet);
     }
 
     private void run(Host host, Input input, @Nullable Packet packet) {
-        if (handling) throw new IllegalStateException("an observer or an effect gave an input to " + host);
+        if (handling) throw new IllegalStateException("reentrant input from an observer or an effect on " + host);
         handling = true;
         try {
-            long local = host.clock.localNanos(simulation.nowNanos());
-            if (local >= host.wallClockDueNanos) { // comes with the next input, as in the real driver
-                host.wallClockDueNanos = local + SECOND;
+            long localNanos = host.clock.localNanos(simulation.nowNanos());
+            if (localNanos >= host.wallClockDueNanos) { // delivered with the next input, as in the socket driver
+                host.wallClockDueNanos = localNanos + SECOND;
                 handle(host, new Input.WallClock(wallMillis(host)), null);
             }
             handle(host, input, packet);
         } finally {
             handling = false;
         }
-        if (input instanceof Input.StreamBytes bytes) simulation.streams().consumed(host, bytes);
+        if (input instanceof Input.StreamBytes bytes) simulation.tcp().consumed(host, bytes);
         release(packet);
-        if (host.costNanos > 0) host.busyUntilNanos = simulation.nowNanos() + host.costNanos;
+        if (host.processingNanos > 0) host.busyUntilNanos = simulation.nowNanos() + host.processingNanos;
     }
 
     private void handle(Host host, Input input, @Nullable Packet packet) {
@@ -251,17 +251,17 @@ final class MachineDriver {
             machineOf(host).handle(input, host.clock.localNanos(now), effects);
         } catch (RuntimeException failure) {
             effects.clear();
-            if (failure instanceof IllegalArgumentException limit && input instanceof Input.CommandReceived asked) {
+            if (failure instanceof IllegalArgumentException invalid && input instanceof Input.CommandReceived command) {
                 simulation.hash().add(String.valueOf(failure.getMessage()));
-                Open open = replies.remove(asked.id());
-                if (open != null) open.reply().reject(limit);
+                PendingCommand pending = pendingCommands.remove(command.id());
+                if (pending != null) pending.reply().reject(invalid);
                 return;
             }
             throw new MachineFailureException(
                     "seed " + simulation.seed() + ", " + now + " ns, " + host + ", " + input + ": " + failure, failure);
         }
         List<Effect> list = effects.list();
-        for (int i = 0; i < list.size(); i++) { // by index: this loop runs for every event, and an iterator is garbage
+        for (int i = 0; i < list.size(); i++) { // indexed loop: this is the hot path, and an iterator would allocate
             Effect effect = list.get(i);
             for (Observer observer : simulation.observers()) observer.performing(now, host, effect);
             perform(host, effect);
@@ -281,41 +281,41 @@ final class MachineDriver {
     }
 
     private void perform(Host host, Effect effect) {
-        if (effect instanceof Effect.SendDatagram often) { // before the switch, which is slow to find a type
-            simulation.datagrams().send(host, often.to(), often.packet());
+        if (effect instanceof Effect.SendDatagram datagram) { // fast path: a type switch is slow
+            simulation.udp().send(host, datagram.to(), datagram.packet());
             return;
         }
         switch (effect) {
-            case Effect.SendDatagram send -> simulation.datagrams().send(host, send.to(), send.packet());
-            case Effect.OpenStream open -> simulation.streams().open(host, open);
-            case Effect.WriteStream write -> simulation.streams().write(host, write);
-            case Effect.EndStream(long stream) -> simulation.streams().end(host, stream);
-            case Effect.CloseStream(long stream) -> simulation.streams().close(host, stream);
+            case Effect.SendDatagram send -> simulation.udp().send(host, send.to(), send.packet());
+            case Effect.OpenStream open -> simulation.tcp().open(host, open);
+            case Effect.WriteStream write -> simulation.tcp().write(host, write);
+            case Effect.EndStream(long stream) -> simulation.tcp().end(host, stream);
+            case Effect.CloseStream(long stream) -> simulation.tcp().close(host, stream);
             case Effect.Publish publish -> {
                 simulation.hash().add(publish.event().getClass().getName().hashCode());
                 host.factory.published(publish.event(), host.disk);
             }
             case Effect.Complete(long id, Object result) -> {
                 simulation.hash().add(~id);
-                Open open = replies.remove(id);
+                PendingCommand open = pendingCommands.remove(id);
                 if (open != null) open.reply().complete(result);
             }
             case Effect.Reject(long id, String reason) -> {
                 simulation.hash().add(reason);
-                Open open = replies.remove(id);
+                PendingCommand open = pendingCommands.remove(id);
                 if (open != null) open.reply().reject(reason);
             }
             case Effect.Resolve(String name, int port) -> {
                 Network network = simulation.network();
                 Input.Resolved resolved = new Input.Resolved(name, port, network.addressesOf(name, port));
-                long at = simulation.nowNanos() + network.resolveNanos();
-                simulation.agenda().add(at, EventQueue.RESOLVED, host.index, host.epoch, resolved);
+                long atNanos = simulation.nowNanos() + network.resolveNanos();
+                simulation.eventQueue().add(atNanos, EventQueue.RESOLVED, host.index, host.epoch, resolved);
             }
         }
     }
 
     private void release(@Nullable Packet packet) {
-        if (packet != null) simulation.datagrams().release(packet);
+        if (packet != null) simulation.udp().release(packet);
     }
 
     private static Machine machineOf(Host host) {
@@ -324,9 +324,9 @@ final class MachineDriver {
         return machine;
     }
 
-    /** A number per kind of input, for the hash. */
+    /** Returns a stable code for the input's type, for the trace hash. */
     private static int kindOf(Input input) {
-        if (input instanceof Input.Datagram) return 1; // before the switch, which is slow to find a type
+        if (input instanceof Input.Datagram) return 1; // fast path: a type switch is slow
         if (input instanceof Input.Tick) return 12;
         return switch (input) {
             case Input.Datagram ignored -> 1;

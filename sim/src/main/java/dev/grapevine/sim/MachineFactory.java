@@ -6,7 +6,7 @@ import dev.grapevine.core.Machine;
 /** Creates the machines of a host: one when the host is added, and one at each restart. */
 @FunctionalInterface
 public interface MachineFactory {
-    /** A new machine. */
+    /** Creates a machine. */
     Machine start(BootContext start);
 
     /**

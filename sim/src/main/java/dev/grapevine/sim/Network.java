@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The network between the hosts: links, cuts and names. Changes apply to everything sent afterwards. */
+/** The simulated network: links, partitions and DNS records. A change applies to packets sent after it. */
 public final class Network {
     private Link link = Link.LAN;
-    private final Map<Long, Link> linkOf = new HashMap<>(); // looked up, never iterated
-    private final List<Partition> cuts = new ArrayList<>();
-    private final List<Partition.Scope> stops = new ArrayList<>();
+    private final Map<Long, Link> linkOverrides = new HashMap<>(); // looked up, never iterated
+    private final List<Partition> partitions = new ArrayList<>();
+    private final List<Partition.Scope> scopes = new ArrayList<>();
     private final Set<Long> inBurst = new HashSet<>(); // looked up, never iterated
-    private final Map<String, List<Address>> names = new HashMap<>(); // looked up, never iterated
+    private final Map<String, List<Address>> dnsRecords = new HashMap<>(); // looked up, never iterated
     private long resolveNanos = 1_000_000;
 
     Network() {}
@@ -33,63 +33,63 @@ public final class Network {
 
     /** Sets the link from one host to another, in that direction only. */
     public Network link(Host from, Host to, Link link) {
-        linkOf.put(pair(from.index, to.index), link);
+        linkOverrides.put(pair(from.index, to.index), link);
         return this;
     }
 
-    /** Starts a cut, which lasts until {@link #heal(Partition)}. */
-    public Network partition(Partition cut) {
-        return partition(cut, Partition.Scope.ALL);
+    /** Starts a partition, which lasts until {@link #heal(Partition)}. */
+    public Network partition(Partition partition) {
+        return partition(partition, Partition.Scope.ALL);
     }
 
-    /** Starts a cut for datagrams or streams only. */
-    public Network partition(Partition cut, Partition.Scope what) {
-        cuts.add(cut);
-        stops.add(what);
+    /** Starts a partition that affects only the given transports. */
+    public Network partition(Partition partition, Partition.Scope scope) {
+        partitions.add(partition);
+        scopes.add(scope);
         return this;
     }
 
-    /** Ends a cut. */
-    public Network heal(Partition cut) {
-        for (int i = cuts.size() - 1; i >= 0; i--) {
-            if (!cuts.get(i).equals(cut)) continue;
-            cuts.remove(i);
-            stops.remove(i);
+    /** Heals a partition. */
+    public Network heal(Partition partition) {
+        for (int i = partitions.size() - 1; i >= 0; i--) {
+            if (!partitions.get(i).equals(partition)) continue;
+            partitions.remove(i);
+            scopes.remove(i);
         }
         return this;
     }
 
-    /** Ends all cuts. */
+    /** Heals all partitions. */
     public Network heal() {
-        cuts.clear();
-        stops.clear();
+        partitions.clear();
+        scopes.clear();
         return this;
     }
 
-    /** Gives a host name its addresses. Without addresses the name is unknown. */
+    /** Sets the addresses that a host name resolves to. An empty list makes the name unknown. */
     public Network setDnsRecord(String host, List<Address> addresses) {
-        names.put(host, List.copyOf(addresses));
+        dnsRecords.put(host, List.copyOf(addresses));
         return this;
     }
 
-    /** Sets how long looking up a name takes, nanoseconds. */
+    /** Sets the latency of DNS lookups, in nanoseconds. */
     public Network resolveNanos(long nanos) {
-        if (nanos < 0) throw new IllegalArgumentException("looking up a name in " + nanos + " ns");
+        if (nanos < 0) throw new IllegalArgumentException("resolveNanos must not be negative: " + nanos);
         resolveNanos = nanos;
         return this;
     }
 
-    /** Whether any cut is in force. */
+    /** Returns whether any partition is in effect. */
     public boolean isPartitioned() {
-        return !cuts.isEmpty();
+        return !partitions.isEmpty();
     }
 
-    /** Whether a datagram (or a segment of a stream) can pass now. */
-    public boolean isOpen(Host from, Host to, boolean datagram, long nowNanos) {
-        for (int i = 0; i < cuts.size(); i++) {
-            Partition.Scope what = stops.get(i);
-            if (what == (datagram ? Partition.Scope.TCP : Partition.Scope.UDP)) continue;
-            if (cuts.get(i).blocks(from.index, to.index, nowNanos)) return false;
+    /** Returns whether a UDP datagram, or a TCP segment if {@code datagram} is false, can pass at the given time. */
+    public boolean isReachable(Host from, Host to, boolean datagram, long nowNanos) {
+        for (int i = 0; i < partitions.size(); i++) {
+            Partition.Scope scope = scopes.get(i);
+            if (scope == (datagram ? Partition.Scope.TCP : Partition.Scope.UDP)) continue;
+            if (partitions.get(i).blocks(from.index, to.index, nowNanos)) return false;
         }
         return true;
     }
@@ -101,38 +101,38 @@ public final class Network {
     List<Address> addressesOf(String host, int port) {
         Address literal = Address.parse(host, port);
         if (literal != null) return List.of(literal);
-        List<Address> found = names.getOrDefault(host, List.of());
-        List<Address> withPort = new ArrayList<>(found.size());
-        for (Address address : found) withPort.add(address.port() == 0 ? address.withPort(port) : address);
+        List<Address> addresses = dnsRecords.getOrDefault(host, List.of());
+        List<Address> withPort = new ArrayList<>(addresses.size());
+        for (Address address : addresses) withPort.add(address.port() == 0 ? address.withPort(port) : address);
         return withPort;
     }
 
     Link linkBetween(Host from, Host to) {
-        if (linkOf.isEmpty()) return link;
-        Link own = linkOf.get(pair(from.index, to.index));
-        return own == null ? link : own;
+        if (linkOverrides.isEmpty()) return link;
+        Link override = linkOverrides.get(pair(from.index, to.index));
+        return override == null ? link : override;
     }
 
-    /** Draws whether a packet is lost: on the link, at the sender or at the receiver. */
+    /** Samples whether a packet is lost on the link, at the sender or at the receiver. */
     boolean loses(Link link, Host from, Host to) {
-        return loses(link.loss(), from, to, 0) || loses(from.lossOut, from, to, 1) || loses(to.lossIn, from, to, 2);
+        return loses(link.loss(), from, to, 0) || loses(from.outboundLoss, from, to, 1) || loses(to.inboundLoss, from, to, 2);
     }
 
-    private boolean loses(Loss loss, Host from, Host to, int place) {
+    private boolean loses(Loss loss, Host from, Host to, int stage) {
         return switch (loss) {
-            case Loss.Independent(double probability) -> Rng.happens(probability, from.linkRandom);
-            case Loss.Bursty bursty -> losesInBursts(bursty, from, (pair(from.index, to.index) << 2) + place);
+            case Loss.Independent(double probability) -> Rng.bernoulli(probability, from.linkRandom);
+            case Loss.Bursty bursty -> losesInBursts(bursty, from, (pair(from.index, to.index) << 2) + stage);
         };
     }
 
     private boolean losesInBursts(Loss.Bursty loss, Host from, long key) {
         boolean bad = inBurst.contains(key);
-        if (Rng.happens(bad ? loss.toGood() : loss.toBad(), from.linkRandom)) {
+        if (Rng.bernoulli(bad ? loss.toGood() : loss.toBad(), from.linkRandom)) {
             bad = !bad;
             if (bad) inBurst.add(key);
             else inBurst.remove(key);
         }
-        return Rng.happens(bad ? loss.lossBad() : loss.lossGood(), from.linkRandom);
+        return Rng.bernoulli(bad ? loss.lossBad() : loss.lossGood(), from.linkRandom);
     }
 
     private static long pair(int from, int to) {

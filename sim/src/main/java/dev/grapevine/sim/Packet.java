@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 
-/** A datagram on its way: a pooled copy of its bytes, with its sender and its receiver. */
+/** A datagram in flight: a pooled copy of its bytes, with its source and destination. */
 final class Packet {
-    /** Recycles packets by size, so that carrying one allocates nothing in the long run. */
+    /** Pools packets by size class, so that the steady state does not allocate. */
     static final class Pool {
         private static final int[] SIZES = {128, 512, 2_048, 65_536};
         private final ArrayList<ArrayList<Packet>> free = new ArrayList<>();
-        private final Address nowhere = Address.ipv4(0, 0);
+        private final Address unspecified = Address.ipv4(0, 0);
 
         Pool() {
             for (int i = 0; i < SIZES.length; i++) free.add(new ArrayList<>());
@@ -24,7 +24,7 @@ final class Packet {
             while (SIZES[sizeClass] < count) sizeClass++;
             ArrayList<Packet> spare = free.get(sizeClass);
             Packet packet = spare.isEmpty()
-                    ? new Packet(ByteBuffer.allocate(SIZES[sizeClass]), sizeClass, nowhere)
+                    ? new Packet(ByteBuffer.allocate(SIZES[sizeClass]), sizeClass, unspecified)
                     : spare.remove(spare.size() - 1);
             packet.bytes.clear().put(0, bytes, bytes.position(), count).limit(count);
             packet.sizeBytes = count;
@@ -34,7 +34,7 @@ final class Packet {
             return packet;
         }
 
-        /** Takes a packet back and overwrites its bytes, to expose machines that kept the buffer. */
+        /** Returns a packet to the pool and poisons its bytes, to expose machines that retain the buffer. */
         void release(Packet packet) {
             Arrays.fill(packet.bytes.array(), 0, packet.sizeBytes, (byte) 0xDD);
             free.get(packet.sizeClass).add(packet);
@@ -48,10 +48,10 @@ final class Packet {
     int fromHost;
     Address to;
 
-    private Packet(ByteBuffer bytes, int sizeClass, Address nowhere) {
+    private Packet(ByteBuffer bytes, int sizeClass, Address unspecified) {
         this.bytes = bytes;
         this.sizeClass = sizeClass;
-        from = nowhere;
-        to = nowhere;
+        from = unspecified;
+        to = unspecified;
     }
 }

@@ -9,27 +9,27 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** An attacker on the network, who records datagrams and sends them again. */
+/** An on-path attacker that captures datagrams and replays them. */
 public final class PacketCapture implements Observer {
     private static final long RECENT_NANOS = 10_000_000_000L;
 
-    private record Recorded(long atNanos, Address from, Address to, byte[] bytes) {}
+    private record Captured(long atNanos, Address from, Address to, byte[] bytes) {}
 
     private final Simulation simulation;
-    private final int most;
-    private final List<Recorded> recorded = new ArrayList<>();
+    private final int capacity;
+    private final List<Captured> captured = new ArrayList<>();
     private int seen;
 
-    private PacketCapture(Simulation simulation, int most) {
+    private PacketCapture(Simulation simulation, int capacity) {
         this.simulation = simulation;
-        this.most = most;
+        this.capacity = capacity;
     }
 
-    /** Starts to record. Keeps {@code most} datagrams, and replaces older ones with newer ones. */
-    public static PacketCapture on(Simulation simulation, int most) {
-        PacketCapture tap = new PacketCapture(simulation, most);
-        simulation.observe(tap);
-        return tap;
+    /** Starts capturing. Once {@code capacity} datagrams are stored, new ones overwrite old ones. */
+    public static PacketCapture on(Simulation simulation, int capacity) {
+        PacketCapture capture = new PacketCapture(simulation, capacity);
+        simulation.observe(capture);
+        return capture;
     }
 
     @Override
@@ -37,39 +37,40 @@ public final class PacketCapture implements Observer {
         if (!(effect instanceof Effect.SendDatagram(Address to, ByteBuffer packet))) return;
         byte[] bytes = new byte[packet.remaining()];
         packet.get(packet.position(), bytes);
-        Recorded one = new Recorded(atNanos, host.address(), to, bytes);
-        if (seen++ < most) recorded.add(one);
-        else recorded.set(seen * 31 % most, one);
+        Captured datagram = new Captured(atNanos, host.address(), to, bytes);
+        if (seen++ < capacity) captured.add(datagram);
+        else captured.set(seen * 31 % capacity, datagram);
     }
 
     /**
-     * Sends all recorded datagrams again, now.
+     * Replays all captured datagrams now.
      *
-     * @param from the sender's address on them; null for the original one
-     * @param to the receiver; null for the original one
-     * @return how many bytes that is
+     * @param from the source address to use; null for the original one
+     * @param to the destination; null for the original one
+     * @return the number of bytes replayed
      */
     public long replayAll(@Nullable Address from, @Nullable Address to) {
         long bytes = 0;
-        for (Recorded one : List.copyOf(recorded)) {
-            Address sender = from == null ? one.from : from;
-            simulation.inject(sender, to == null ? one.to : to, ByteBuffer.wrap(one.bytes));
-            bytes += one.bytes.length;
+        for (Captured datagram : List.copyOf(captured)) {
+            Address sender = from == null ? datagram.from : from;
+            simulation.inject(sender, to == null ? datagram.to : to, ByteBuffer.wrap(datagram.bytes));
+            bytes += datagram.bytes.length;
         }
         return bytes;
     }
 
     /**
-     * Sends {@code count} datagrams of the last ten seconds, chosen at random and changed, to their original receivers.
-     * Without encryption, nodes cannot tell older ones from new messages.
+     * Replays mutated copies of {@code count} random datagrams from the last ten seconds to their original
+     * destinations. Older ones are left out, because without encryption nodes cannot distinguish them from new
+     * messages.
      */
-    public void replayMutated(int count, RandomGenerator random, UnaryOperator<byte[]> change) {
+    public void replayMutated(int count, RandomGenerator random, UnaryOperator<byte[]> mutator) {
         long from = simulation.nowNanos() - RECENT_NANOS;
-        List<Recorded> recent =
-                recorded.stream().filter(one -> one.atNanos >= from).toList();
+        List<Captured> recent =
+                captured.stream().filter(datagram -> datagram.atNanos >= from).toList();
         for (int i = 0; i < count && !recent.isEmpty(); i++) {
-            Recorded one = recent.get(random.nextInt(recent.size()));
-            simulation.inject(one.from, one.to, ByteBuffer.wrap(change.apply(one.bytes.clone())));
+            Captured datagram = recent.get(random.nextInt(recent.size()));
+            simulation.inject(datagram.from, datagram.to, ByteBuffer.wrap(mutator.apply(datagram.bytes.clone())));
         }
     }
 }

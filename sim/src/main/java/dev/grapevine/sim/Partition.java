@@ -2,19 +2,19 @@ package dev.grapevine.sim;
 
 import java.util.BitSet;
 
-/** A fault that stops packets between some hosts. */
+/** A network partition: a fault that blocks packets between some hosts. */
 public sealed interface Partition {
-    /** The traffic that a cut stops. */
+    /** The transports that a partition affects. */
     enum Scope {
-        /** Datagrams and streams. */
+        /** UDP and TCP. */
         ALL,
-        /** Datagrams only: a firewall that forgot UDP. */
+        /** UDP only, as with a firewall that opens only the TCP port. */
         UDP,
-        /** Streams only. */
+        /** TCP only. */
         TCP
     }
 
-    /** Whether a packet from host {@code from} to host {@code to} is stopped at {@code nowNanos}. */
+    /** Returns whether a packet from host {@code from} to host {@code to} is blocked at {@code nowNanos}. */
     boolean blocks(int from, int to, long nowNanos);
 
     /** Hosts reach only their own group; a host beyond the array is in group 0. */
@@ -29,7 +29,7 @@ public sealed interface Partition {
         }
     }
 
-    /** Nothing passes from the first set to the second; the other direction is open. */
+    /** An asymmetric partition: blocks packets from {@code senders} to {@code receivers}, but not the reverse. */
     record OneWay(BitSet senders, BitSet receivers) implements Partition {
         @Override
         public boolean blocks(int from, int to, long nowNanos) {
@@ -38,13 +38,13 @@ public sealed interface Partition {
     }
 
     /**
-     * Arranges {@code hosts} hosts in a ring, where each reaches only those at most {@code reach} places away. So no
-     * two neighbours see the same members.
+     * Arranges the hosts in a ring in which each reaches only those at most {@code reach} positions away, so that no
+     * two neighbors can reach the same set of members.
      */
     record Ring(int hosts, int reach) implements Partition {
         public Ring {
             if (hosts < 1 || reach < 1)
-                throw new IllegalArgumentException("a ring of " + hosts + " with reach " + reach);
+                throw new IllegalArgumentException("hosts and reach must be positive: " + hosts + ", " + reach);
         }
 
         @Override
@@ -55,32 +55,30 @@ public sealed interface Partition {
     }
 
     /**
-     * A cut that comes and goes: active for {@code onNanos}, inactive for {@code offNanos}, from {@code sinceNanos} on
-     * (Rapid's flip-flop is 20 s and 20 s).
+     * A flapping partition: starting at {@code sinceNanos}, it is active for {@code onNanos} and then inactive for
+     * {@code offNanos}. Rapid's flip-flop experiment uses 20 s for both.
      */
-    record FlipFlop(Partition cut, long sinceNanos, long onNanos, long offNanos) implements Partition {
+    record FlipFlop(Partition partition, long sinceNanos, long onNanos, long offNanos) implements Partition {
         public FlipFlop {
             if (onNanos <= 0 || offNanos <= 0)
-                throw new IllegalArgumentException("a flip-flop of " + onNanos + " and " + offNanos + " ns");
+                throw new IllegalArgumentException("onNanos and offNanos must be positive: " + onNanos + ", " + offNanos);
         }
 
         @Override
         public boolean blocks(int from, int to, long nowNanos) {
-            return (nowNanos - sinceNanos) % (onNanos + offNanos) < onNanos && cut.blocks(from, to, nowNanos);
+            return (nowNanos - sinceNanos) % (onNanos + offNanos) < onNanos && partition.blocks(from, to, nowNanos);
         }
     }
 
-    /**
-     * A cut that splits the first {@code hosts} hosts into {@code parts} groups of neighbours, of nearly the same size.
-     */
+    /** Splits the first {@code hosts} hosts into {@code parts} contiguous groups of nearly equal size. */
     static Groups split(int hosts, int parts) {
-        if (parts < 1 || parts > hosts) throw new IllegalArgumentException(hosts + " hosts in " + parts + " parts");
+        if (parts < 1 || parts > hosts) throw new IllegalArgumentException("parts must be in 1.." + hosts + ": " + parts);
         int[] groupOf = new int[hosts];
         for (int i = 0; i < hosts; i++) groupOf[i] = (int) ((long) i * parts / hosts);
         return new Groups(groupOf);
     }
 
-    /** A cut between {@code hosts} and all others, in both directions. Hosts on one side still reach each other. */
+    /** Isolates the given hosts from all others, in both directions. Hosts on the same side still reach each other. */
     static Groups isolate(BitSet isolated) {
         int[] groupOf = new int[isolated.length()];
         for (int i = isolated.nextSetBit(0); i >= 0; i = isolated.nextSetBit(i + 1)) groupOf[i] = 1;

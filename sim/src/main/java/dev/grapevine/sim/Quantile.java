@@ -1,16 +1,16 @@
 package dev.grapevine.sim;
 
-/** Defines quantiles: the smallest value that at least a given share of all values does not exceed. */
+/** Nearest-rank quantiles: the smallest value that at least a given fraction of all values does not exceed. */
 public final class Quantile {
     private Quantile() {}
 
     /**
-     * The index of a quantile.
+     * Returns the index of a quantile in a sorted array.
      *
-     * @param size the number of values, in ascending order; at least 1
-     * @param share 0 to 1
+     * @param size the number of values, at least 1
+     * @param fraction 0 to 1
      */
-    public static int index(int size, double share) {
-        return Math.clamp((long) Math.ceil(share * size) - 1, 0, size - 1);
+    public static int index(int size, double fraction) {
+        return Math.clamp((long) Math.ceil(fraction * size) - 1, 0, size - 1);
     }
 }

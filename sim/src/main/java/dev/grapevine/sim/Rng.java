@@ -5,8 +5,8 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.random.RandomGeneratorFactory;
 
 /**
- * All random numbers of a simulation. Every draw uses {@link StrictMath} or exact arithmetic. The intrinsics behind
- * {@code Math.log} and {@code Math.exp} may differ in the last bit between JVMs, and one bit is enough to change a run.
+ * Reproducible random numbers. All sampling uses {@link StrictMath} or exact arithmetic: the intrinsics behind {@code
+ * Math.log} and {@code Math.exp} may differ in the last bit between JVMs, which is enough to change a run.
  */
 public final class Rng {
     private static final RandomGeneratorFactory<SplittableGenerator> FACTORY =
@@ -14,12 +14,12 @@ public final class Rng {
 
     private Rng() {}
 
-    /** The generator of a run: the same numbers for the same seed, on every machine. */
+    /** Returns a generator that yields the same sequence for the same seed on every platform. */
     public static SplittableGenerator generator(long seed) {
         return FACTORY.create(seed);
     }
 
-    /** A draw from the normal distribution with mean 0 and deviation 1 (Marsaglia's polar method). */
+    /** Samples the standard normal distribution (Marsaglia's polar method). */
     public static double gaussian(RandomGenerator random) {
         while (true) {
             double x = 2 * random.nextDouble() - 1;
@@ -29,13 +29,13 @@ public final class Rng {
         }
     }
 
-    /** A draw from the exponential distribution with mean 1. */
+    /** Samples the exponential distribution with mean 1. */
     public static double exponential(RandomGenerator random) {
         return -StrictMath.log(1 - random.nextDouble());
     }
 
-    /** Whether an event of the given probability happens. Draws nothing if the answer is certain. */
-    static boolean happens(double probability, RandomGenerator random) {
+    /** Returns true with the given probability. Consumes no random number if the probability is 0 or 1. */
+    static boolean bernoulli(double probability, RandomGenerator random) {
         return probability > 0 && (probability >= 1 || random.nextDouble() < probability);
     }
 }

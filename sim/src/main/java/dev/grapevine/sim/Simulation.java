@@ -15,12 +15,11 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs machines on a virtual network and in virtual time. Everything follows from the seed. The same program with the
- * same seed has the same events, in the same order and with the same bytes, in every run and on every JVM;
- * {@link #traceHash} shows it.
+ * A deterministic discrete-event simulation that runs machines on a virtual network in virtual time. The same program
+ * with the same seed produces the same events, in the same order and with the same bytes, on every JVM; compare {@link
+ * #traceHash} to check.
  *
- * <p>Only one thread may use a simulation. Many simulations may run side by side.
- *
+ * <p>Not thread-safe. Separate simulations may run in parallel.
  * <pre>{@code
  * Simulation sim = Simulation.of(1);
  * Host a = sim.add(start -> new MyMachine(start.address(), start.random()));
@@ -33,12 +32,12 @@ public final class Simulation {
     private final long seed;
     private final SplittableGenerator hostRandom;
     private final SplittableGenerator scenarioRandom;
-    private final EventQueue agenda = new EventQueue();
+    private final EventQueue eventQueue = new EventQueue();
     private final TraceHash hash = new TraceHash();
     private final Network network = new Network();
-    private final UdpTransport datagrams = new UdpTransport(this);
-    private final TcpTransport streams = new TcpTransport(this);
-    private final MachineDriver processes = new MachineDriver(this);
+    private final UdpTransport udp = new UdpTransport(this);
+    private final TcpTransport tcp = new TcpTransport(this);
+    private final MachineDriver driver = new MachineDriver(this);
     private final List<Host> hosts = new ArrayList<>();
     private final List<Host> hostView = Collections.unmodifiableList(hosts);
     private final Map<Address, Host> byAddress = new HashMap<>(); // looked up, never iterated
@@ -54,7 +53,7 @@ public final class Simulation {
         scenarioRandom = root.split();
     }
 
-    /** An empty network. All its random numbers come from {@code seed}. */
+    /** Creates a simulation without hosts. All its randomness derives from {@code seed}. */
     public static Simulation of(long seed) {
         return new Simulation(seed);
     }
@@ -80,11 +79,11 @@ public final class Simulation {
         Host host = new Host(hosts.size(), address, factory, hostRandom.split());
         hosts.add(host);
         byAddress.put(address, host);
-        agenda.add(nowNanos + delay.toNanos(), EventQueue.BOOT, host.index, host.epoch, null);
+        eventQueue.add(nowNanos + delay.toNanos(), EventQueue.BOOT, host.index, host.epoch, null);
         return host;
     }
 
-    /** The hosts in the order of adding. */
+    /** Returns the hosts in the order in which they were added. */
     public List<Host> hosts() {
         return hostView;
     }
@@ -94,7 +93,10 @@ public final class Simulation {
         return network;
     }
 
-    /** Random numbers for the scenario, for example when to crash which host; independent of the hosts' own. */
+    /**
+     * Returns the generator for scenario decisions, such as which host to crash. It is independent of the hosts'
+     * generators.
+     */
     public SplittableGenerator random() {
         return scenarioRandom;
     }
@@ -104,12 +106,12 @@ public final class Simulation {
         return seed;
     }
 
-    /** Virtual time, nanoseconds since the run began. */
+    /** Returns the virtual time, in nanoseconds since the run began. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    /** How many events were taken from the agenda. */
+    /** Returns the number of events processed. */
     public long events() {
         return events;
     }
@@ -119,56 +121,56 @@ public final class Simulation {
         return hash.value();
     }
 
-    /** Adds an observer, which sees everything from now on. */
+    /** Adds an observer for all subsequent events. */
     public void observe(Observer observer) {
         observers = java.util.Arrays.copyOf(observers, observers.length + 1);
         observers[observers.length - 1] = observer;
     }
 
-    /** Gives a command to a host's machine, now. The command is refused if the host runs none. */
+    /** Submits a command to a host's machine at the current time. The command is rejected if the host is down. */
     public CommandResult command(Host host, Command command) {
-        CommandResult reply = new CommandResult();
-        agenda.add(
+        CommandResult result = new CommandResult();
+        eventQueue.add(
                 nowNanos,
                 EventQueue.COMMAND,
                 host.index,
                 host.epoch,
-                new MachineDriver.Asked(nextCommand++, command, reply));
-        return reply;
+                new MachineDriver.QueuedCommand(nextCommand++, command, result));
+        return result;
     }
 
-    /** Runs an action after {@code delay}: a fault, a change, a check. */
+    /** Schedules an action, such as a fault or a check, after {@code delay}. */
     public void after(Duration delay, Runnable action) {
         at(nowNanos + delay.toNanos(), action);
     }
 
     /**
-     * Runs an action at a moment of virtual time.
+     * Schedules an action at a virtual time.
      *
-     * @throws IllegalArgumentException if that moment has passed
+     * @throws IllegalArgumentException if that time is in the past
      */
     public void at(long atNanos, Runnable action) {
-        if (atNanos < nowNanos) throw new IllegalArgumentException(atNanos + " ns is before now, " + nowNanos + " ns");
-        agenda.add(atNanos, EventQueue.ACTION, -1, 0, action);
+        if (atNanos < nowNanos) throw new IllegalArgumentException("atNanos must not be before " + nowNanos + ": " + atNanos);
+        eventQueue.add(atNanos, EventQueue.ACTION, -1, 0, action);
     }
 
-    /** Runs the next event; false if there is none. */
+    /** Processes the next event. Returns false if there is none. */
     public boolean step() {
-        if (!agenda.poll()) return false;
-        nowNanos = agenda.atNanos;
+        if (!eventQueue.poll()) return false;
+        nowNanos = eventQueue.atNanos;
         events++;
-        dispatch(agenda.kind, agenda.host, agenda.epoch, agenda.item);
+        dispatch(eventQueue.kind, eventQueue.host, eventQueue.epoch, eventQueue.item);
         return true;
     }
 
-    /** Runs for this much virtual time. */
+    /** Advances virtual time by the given duration. */
     public void runFor(Duration time) {
         runUntilNanos(nowNanos + time.toNanos());
     }
 
-    /** Runs until a moment of virtual time, including the events of that very moment. */
+    /** Runs up to and including the given virtual time. */
     public void runUntilNanos(long untilNanos) {
-        while (agenda.nextNanos() <= untilNanos) step();
+        while (eventQueue.nextNanos() <= untilNanos) step();
         nowNanos = Math.max(nowNanos, untilNanos);
     }
 
@@ -180,7 +182,7 @@ public final class Simulation {
     public boolean runUntil(BooleanSupplier condition, Duration limit) {
         long until = nowNanos + limit.toNanos();
         while (!condition.getAsBoolean()) {
-            if (agenda.nextNanos() > until) {
+            if (eventQueue.nextNanos() > until) {
                 nowNanos = Math.max(nowNanos, until);
                 return false;
             }
@@ -191,25 +193,25 @@ public final class Simulation {
 
     // Faults.
 
-    /** Ends a host's process. Its streams are reset, and new connections are refused. */
+    /** Kills a host's process. Its connections are reset, and new ones are refused. */
     public void crash(Host host) {
-        processes.stop(host, Host.State.CRASHED);
+        driver.stop(host, Host.State.CRASHED);
     }
 
-    /** Switches a host off. It is silent from now on. */
+    /** Powers a host off. Unlike a crash, this sends no TCP resets. */
     public void powerOff(Host host) {
-        processes.stop(host, Host.State.OFF);
+        driver.stop(host, Host.State.OFF);
     }
 
-    /** Starts a new machine on a stopped host, with the disk that the last one left. */
+    /** Restarts a stopped host with its disk intact. */
     public void restart(Host host) {
-        processes.boot(host);
+        driver.boot(host);
     }
 
-    /** Starts a new machine on a stopped host whose disk is lost. */
+    /** Restarts a stopped host with an empty disk. */
     public void restartWithoutDisk(Host host) {
         host.disk.wipe();
-        processes.boot(host);
+        driver.boot(host);
     }
 
     /** A copy of a host's disk, for {@link #restart(Host, Disk)}. */
@@ -217,135 +219,136 @@ public final class Simulation {
         return host.disk.copy();
     }
 
-    /** Starts a new machine on a stopped host, with an earlier copy of its disk, or another host's. */
+    /** Restarts a stopped host from a backup of its own disk or another host's. */
     public void restart(Host host, Disk backup) {
-        host.disk.becomes(backup);
-        processes.boot(host);
+        host.disk.restoreFrom(backup);
+        driver.boot(host);
     }
 
-    /** Freezes a machine. Its inputs wait. */
+    /** Pauses a machine and queues its inputs. */
     public void pause(Host host) {
-        processes.pause(host);
+        driver.pause(host);
     }
 
     /**
-     * Puts a whole computer to sleep. As {@link #pause}, but its clock stops too, so that the machine cannot notice.
+     * Suspends a host. Unlike {@link #pause}, this also stops the monotonic clock, so the machine cannot detect it
+     * there.
      */
     public void suspend(Host host) {
-        processes.pause(host);
+        driver.pause(host);
         host.suspended = host.state() == Host.State.PAUSED;
     }
 
-    /** Lets a paused machine run again, and tells it how long it slept. */
+    /** Resumes a paused machine and reports the length of the pause to it. */
     public void resume(Host host) {
-        processes.resume(host);
+        driver.resume(host);
     }
 
     /**
-     * Holds back a host's datagrams in both directions, and its streams, while its machine runs on unaware: the anomaly
-     * of Lifeguard's experiments.
+     * Queues a host's UDP and TCP traffic in both directions while its machine keeps running. This is the anomaly of
+     * the Lifeguard experiments.
      */
     public void block(Host host) {
-        if (!host.blocked) happened(host, "blocked");
+        if (!host.blocked) hostEvent(host, "blocked");
         host.blocked = true;
     }
 
-    /** Lets the held-back traffic pass, and all that follows. */
+    /** Ends a {@link #block} and releases the queued traffic. */
     public void unblock(Host host) {
         if (!host.blocked) return;
-        happened(host, "unblocked");
+        hostEvent(host, "unblocked");
         host.blocked = false;
-        datagrams.flush(host);
-        for (Packet held; (held = host.heldIn.poll()) != null; )
-            processes.give(host, new Input.Datagram(held.from, held.bytes), held);
+        udp.flush(host);
+        for (Packet queued; (queued = host.blockedInbound.poll()) != null; )
+            driver.deliver(host, new Input.Datagram(queued.from, queued.bytes), queued);
     }
 
-    /** Makes a host take this long for every input, while others wait. {@code 0} ends it. */
+    /** Makes each input take {@code cost} to process, while later inputs queue up. Zero restores full speed. */
     public void slow(Host host, Duration cost) {
-        happened(host, "slow by " + cost);
-        host.costNanos = cost.toNanos();
+        hostEvent(host, "slow by " + cost);
+        host.processingNanos = cost.toNanos();
     }
 
-    /** Makes a host's clocks run faster by so many billionths (slower if negative). */
+    /** Sets the drift of a host's clocks, in parts per billion; negative is slower. */
     public void drift(Host host, long ppb) {
-        happened(host, "drifts by " + ppb + " ppb");
+        hostEvent(host, "drifts by " + ppb + " ppb");
         host.clock.drift(nowNanos, ppb);
-        processes.wake(host);
+        driver.scheduleTick(host);
     }
 
-    /** A host's wall clock, milliseconds since 1970. */
+    /** Returns a host's wall-clock time in epoch milliseconds. */
     public long epochMillis(Host host) {
-        return processes.wallMillis(host);
+        return driver.wallMillis(host);
     }
 
-    /** Shifts a host's wall clock by so many milliseconds. */
+    /** Sets the offset of a host's wall clock, in milliseconds. */
     public void setWallOffset(Host host, long millis) {
         host.wallOffsetMillis = millis;
         host.wallClockDueNanos = 0;
     }
 
-    /** Loses part of what a host sends, beyond the loss of its links. */
-    public void loseSent(Host host, Loss loss) {
-        happened(host, "loses what it sends: " + loss);
-        host.lossOut = loss;
+    /** Sets a host's outbound packet loss, in addition to that of its links. */
+    public void setOutboundLoss(Host host, Loss loss) {
+        hostEvent(host, "outbound loss: " + loss);
+        host.outboundLoss = loss;
     }
 
-    /** Loses part of what a host receives, beyond the loss of its links. */
-    public void loseReceived(Host host, Loss loss) {
-        happened(host, "loses what it gets: " + loss);
-        host.lossIn = loss;
+    /** Sets a host's inbound packet loss, in addition to that of its links. */
+    public void setInboundLoss(Host host, Loss loss) {
+        hostEvent(host, "inbound loss: " + loss);
+        host.inboundLoss = loss;
     }
 
     /** Limits a host's uplink, bytes per second with headers; {@code 0} for no limit. */
     public void bandwidth(Host host, long bytesPerSecond) {
-        if (bytesPerSecond < 0) throw new IllegalArgumentException(bytesPerSecond + " bytes per second");
+        if (bytesPerSecond < 0) throw new IllegalArgumentException("bytesPerSecond must not be negative: " + bytesPerSecond);
         host.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Delivers a datagram that no host has sent, with any sender's address. */
+    /** Injects a datagram with a spoofed source address. */
     public void inject(Address from, Address to, ByteBuffer packet) {
         Host receiver = byAddress.get(to);
         if (receiver == null) return;
         hash.add(packet.array(), packet.arrayOffset() + packet.position(), packet.remaining());
-        agenda.add(nowNanos, EventQueue.DATAGRAM, receiver.index, 0, datagrams.packet(from, receiver, to, packet));
+        eventQueue.add(nowNanos, EventQueue.DATAGRAM, receiver.index, 0, udp.packet(from, receiver, to, packet));
     }
 
-    /** Gives a host another address. Packets on their way to the old one are lost, unless another host has taken it. */
+    /** Changes a host's address. Packets in flight to the old address are lost unless another host has taken it. */
     public void move(Host host, Address address) {
         Host other = byAddress.get(address);
         if (other != null && other != host) throw new IllegalArgumentException(address + " belongs to " + other);
-        happened(host, "moves to " + address);
+        hostEvent(host, "moves to " + address);
         byAddress.remove(host.address);
         byAddress.put(address, host);
         host.address = address;
     }
 
     /** Swaps the addresses of two hosts, so that each receives the other's packets. */
-    public void swapAddresses(Host one, Host other) {
-        happened(one, "swaps addresses with " + other);
-        Address address = one.address;
-        one.address = other.address;
+    public void swapAddresses(Host first, Host other) {
+        hostEvent(first, "swaps addresses with " + other);
+        Address address = first.address;
+        first.address = other.address;
         other.address = address;
-        byAddress.put(one.address, one);
+        byAddress.put(first.address, first);
         byAddress.put(other.address, other);
     }
 
-    // For the parts of the network.
+    // Package-private access for the transports and the driver.
 
-    EventQueue agenda() {
-        return agenda;
+    EventQueue eventQueue() {
+        return eventQueue;
     }
 
     TraceHash hash() {
         return hash;
     }
 
-    UdpTransport datagrams() {
-        return datagrams;
+    UdpTransport udp() {
+        return udp;
     }
 
-    TcpTransport streams() {
-        return streams;
+    TcpTransport tcp() {
+        return tcp;
     }
 
     Observer[] observers() {
@@ -357,57 +360,57 @@ public final class Simulation {
         return byAddress.get(address);
     }
 
-    /** Runs an action at a moment, on behalf of a host. */
+    /** Schedules an action on behalf of a host. */
     void schedule(long atNanos, Host host, Runnable action) {
-        agenda.add(atNanos, EventQueue.STREAM, host.index, 0, action);
+        eventQueue.add(atNanos, EventQueue.STREAM, host.index, 0, action);
     }
 
-    void give(Host host, Input input) {
-        processes.give(host, input, null);
+    void deliver(Host host, Input input) {
+        driver.deliver(host, input, null);
     }
 
-    void dropped(Host from, Address to, int sizeBytes, DropReason why) {
-        hash.add(why.ordinal());
-        for (Observer observer : observers) observer.dropped(nowNanos, from, to, sizeBytes, why);
+    void dropped(Host from, Address to, int sizeBytes, DropReason reason) {
+        hash.add(reason.ordinal());
+        for (Observer observer : observers) observer.dropped(nowNanos, from, to, sizeBytes, reason);
     }
 
-    void happened(Host host, String what) {
+    void hostEvent(Host host, String description) {
         hash.add(nowNanos);
-        hash.add(what);
-        for (Observer observer : observers) observer.hostEvent(nowNanos, host, what);
+        hash.add(description);
+        for (Observer observer : observers) observer.hostEvent(nowNanos, host, description);
     }
 
     private void dispatch(byte kind, int index, int epoch, @Nullable Object item) {
         switch (kind) {
-            case EventQueue.TICK -> processes.tick(hosts.get(index), epoch);
-            case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) held(item));
-            case EventQueue.STREAM, EventQueue.ACTION -> ((Runnable) held(item)).run();
-            case EventQueue.COMMAND -> processes.ask(hosts.get(index), epoch, (MachineDriver.Asked) held(item));
-            case EventQueue.RESOLVED -> processes.resolved(hosts.get(index), epoch, (Input.Resolved) held(item));
-            case EventQueue.BOOT -> processes.bootIfNew(hosts.get(index), epoch);
-            case EventQueue.WORK -> processes.work(hosts.get(index), epoch);
+            case EventQueue.TICK -> driver.tick(hosts.get(index), epoch);
+            case EventQueue.DATAGRAM -> arrive(hosts.get(index), (Packet) requirePayload(item));
+            case EventQueue.STREAM, EventQueue.ACTION -> ((Runnable) requirePayload(item)).run();
+            case EventQueue.COMMAND -> driver.submit(hosts.get(index), epoch, (MachineDriver.QueuedCommand) requirePayload(item));
+            case EventQueue.RESOLVED -> driver.resolved(hosts.get(index), epoch, (Input.Resolved) requirePayload(item));
+            case EventQueue.BOOT -> driver.bootIfNew(hosts.get(index), epoch);
+            case EventQueue.WORK -> driver.processBacklog(hosts.get(index), epoch);
             default -> throw new IllegalStateException("kind " + kind);
         }
     }
 
-    private static Object held(@Nullable Object item) {
-        if (item == null) throw new IllegalStateException("an entry of the agenda lacks its item");
+    private static Object requirePayload(@Nullable Object item) {
+        if (item == null) throw new IllegalStateException("queued event has no payload");
         return item;
     }
 
-    private void arrive(Host planned, Packet packet) {
-        Host host = planned.address.equals(packet.to) ? planned : byAddress.get(packet.to);
+    private void arrive(Host intended, Packet packet) {
+        Host host = intended.address.equals(packet.to) ? intended : byAddress.get(packet.to);
         if (host == null || !host.isUp()) {
             dropped(
                     hosts.get(packet.fromHost),
                     packet.to,
                     packet.sizeBytes,
                     host == null ? DropReason.NO_SUCH_HOST : DropReason.NO_LISTENER);
-            datagrams.release(packet);
+            udp.release(packet);
         } else if (host.blocked) {
-            host.heldIn.add(packet);
+            host.blockedInbound.add(packet);
         } else {
-            processes.give(host, new Input.Datagram(packet.from, packet.bytes), packet);
+            driver.deliver(host, new Input.Datagram(packet.from, packet.bytes), packet);
         }
     }
 }

@@ -4,42 +4,44 @@ import dev.grapevine.core.Address;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** One host's side of a stream. Written bytes wait in {@code outgoing} until the network takes them. */
+/**
+ * One end of a simulated TCP connection. Written bytes are buffered in {@code outgoing} until the window admits them.
+ */
 final class TcpEndpoint {
-    /** A piece of what was written, or a mark behind it. */
-    record Piece(byte[] bytes, boolean end, boolean close) {
-        static final Piece END = new Piece(new byte[0], true, false);
-        static final Piece CLOSE = new Piece(new byte[0], false, true);
+    /** A chunk of written bytes, or a half-close or close marker. */
+    record Chunk(byte[] bytes, boolean end, boolean close) {
+        static final Chunk END = new Chunk(new byte[0], true, false);
+        static final Chunk CLOSE = new Chunk(new byte[0], false, true);
     }
 
     final Host host;
     final int epoch;
     final long id;
     final Address remote;
-    final ArrayDeque<Piece> outgoing = new ArrayDeque<>();
+    final ArrayDeque<Chunk> outgoing = new ArrayDeque<>();
 
     @Nullable
     TcpEndpoint peer;
 
     boolean connected;
-    /** The machine has received, or will receive, its last input about this stream. */
-    boolean gone;
+    /** The machine has received, or is about to receive, {@code StreamClosed}. */
+    boolean closed;
     /** The machine asked to close. */
     boolean closing;
-    /** Our end of output has been sent. */
-    boolean ended;
-    /** The peer's end of output has arrived. */
-    boolean peerEnded;
+    /** This end has sent its FIN. */
+    boolean finSent;
+    /** The peer's FIN has arrived. */
+    boolean finReceived;
 
-    boolean drainOwed;
-    /** The first piece is sent again and again because the path is cut. */
-    boolean stuck;
+    boolean drainPending;
+    /** The path is blocked, and the first chunk is waiting for a retransmission. */
+    boolean retransmitting;
 
     long retryNanos;
     int retries;
     int inFlightBytes;
     long lastArrivalNanos;
-    long lastMoveNanos;
+    long lastActivityNanos;
 
     TcpEndpoint(Host host, int epoch, long id, Address remote) {
         this.host = host;
@@ -48,8 +50,8 @@ final class TcpEndpoint {
         this.remote = remote;
     }
 
-    /** Whether the machine that owns this side still runs. */
-    boolean isOwned() {
+    /** Returns whether the process that owns this endpoint is still up. */
+    boolean isOwnerUp() {
         return host.epoch == epoch && host.isUp();
     }
 }

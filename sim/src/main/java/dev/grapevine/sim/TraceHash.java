@@ -5,8 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * A rolling 64-bit hash over everything that happens in a run. Two runs with the same hash had the same events at the
- * same times with the same bytes, up to a chance of 2⁻⁶⁴. It does not resist deliberate collisions.
+ * A rolling, non-cryptographic 64-bit hash of a run. Two runs with the same hash had the same events at the same times
+ * with the same bytes, barring a collision (probability 2⁻⁶⁴).
  */
 final class TraceHash {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -18,11 +18,11 @@ final class TraceHash {
     }
 
     void add(byte[] bytes, int from, int count) {
-        int at = from;
+        int offset = from;
         int end = from + count;
-        for (; at + 8 <= end; at += 8) add((long) LONGS.get(bytes, at));
+        for (; offset + 8 <= end; offset += 8) add((long) LONGS.get(bytes, offset));
         long rest = count;
-        for (; at < end; at++) rest = rest << 8 | bytes[at] & 0xFF;
+        for (; offset < end; offset++) rest = rest << 8 | bytes[offset] & 0xFF;
         add(rest);
     }
 

@@ -3,8 +3,8 @@ package dev.grapevine.sim;
 import dev.grapevine.core.Effect;
 
 /**
- * The bytes and packets that a host sent and received. Bytes include the headers of IPv4 and of UDP (28 B a datagram)
- * or TCP (40 B a segment of at most 1,448 B). TCP's acknowledgements are not counted.
+ * A host's traffic counters. Byte counts include the IPv4 header and the UDP header (28 B per datagram) or TCP header
+ * (40 B per segment of at most 1,448 B). TCP ACKs are not counted.
  */
 public final class Traffic {
     /** IPv4 and UDP. */
@@ -13,7 +13,7 @@ public final class Traffic {
     /** IPv4 and TCP, without options. */
     public static final int SEGMENT_HEADER_BYTES = 40;
 
-    /** Payload of a full segment on Ethernet, with the time stamp option. */
+    /** TCP maximum segment size on Ethernet, with the timestamp option. */
     public static final int SEGMENT_BYTES = 1_448;
 
     long datagramsSent;
@@ -25,22 +25,22 @@ public final class Traffic {
     long streamBytesReceived;
     int largestDatagramBytes;
 
-    /** Datagrams handed to the network, including lost ones. */
+    /** Returns the number of datagrams sent, including those lost later. */
     public long datagramsSent() {
         return datagramsSent;
     }
 
-    /** Datagrams given to the machine. */
+    /** Returns the number of datagrams delivered to the machine. */
     public long datagramsReceived() {
         return datagramsReceived;
     }
 
-    /** Streams that this host opened. */
+    /** Returns the number of TCP connections that this host opened. */
     public long streamsOpened() {
         return streamsOpened;
     }
 
-    /** Bytes of streams sent, headers included. */
+    /** Returns the TCP bytes sent, including headers. */
     public long streamBytesSent() {
         return streamBytesSent;
     }
@@ -60,7 +60,7 @@ public final class Traffic {
         return largestDatagramBytes;
     }
 
-    /** What an effect of a machine puts on the wire, headers included. */
+    /** Returns the bytes that an effect puts on the wire, including headers. */
     public static long sentBytes(Effect effect) {
         return switch (effect) {
             case Effect.SendDatagram(var to, var packet) -> packet.remaining() + DATAGRAM_HEADER_BYTES;

@@ -4,9 +4,9 @@ import dev.grapevine.core.Address;
 import java.nio.ByteBuffer;
 import java.util.random.RandomGenerator;
 
-/** Carries datagrams: decides which are lost, copied, delayed or corrupted, and when the others arrive. */
+/** Simulates UDP: applies loss, duplication, delay and corruption, and schedules delivery. */
 final class UdpTransport {
-    /** The longest queue in front of a host's uplink, in time. More is dropped. */
+    /** Maximum queueing delay on a host's uplink; packets beyond it are tail-dropped. */
     private static final long UPLINK_QUEUE_NANOS = 200_000_000;
 
     private static final long SECOND = 1_000_000_000;
@@ -27,26 +27,26 @@ final class UdpTransport {
         if (size > 65_507) {
             simulation.dropped(from, to, size, DropReason.TOO_LARGE);
         } else if (from.blocked) {
-            from.heldBack.add(pool.copyOf(bytes, from.address, from.index, to));
+            from.blockedOutbound.add(pool.copyOf(bytes, from.address, from.index, to));
         } else {
-            carry(from, to, bytes, size);
+            transmit(from, to, bytes, size);
         }
     }
 
-    /** Sends the packets that a blocked host held back. */
+    /** Sends the packets that were queued while the host was blocked. */
     void flush(Host from) {
-        for (Packet held; (held = from.heldBack.poll()) != null; ) {
-            carry(from, held.to, held.bytes, held.sizeBytes);
-            pool.release(held);
+        for (Packet queued; (queued = from.blockedOutbound.poll()) != null; ) {
+            transmit(from, queued.to, queued.bytes, queued.sizeBytes);
+            pool.release(queued);
         }
     }
 
-    /** Drops the packets that a blocked host held back. */
+    /** Drops the packets that were queued while the host was blocked. */
     void discard(Host from) {
-        for (Packet held; (held = from.heldBack.poll()) != null; ) pool.release(held);
+        for (Packet queued; (queued = from.blockedOutbound.poll()) != null; ) pool.release(queued);
     }
 
-    /** A packet that no host sent. */
+    /** Creates an injected packet, which has no sending host. */
     Packet packet(Address from, Host receiver, Address to, ByteBuffer bytes) {
         return pool.copyOf(bytes, from, receiver.index, to);
     }
@@ -55,8 +55,10 @@ final class UdpTransport {
         pool.release(packet);
     }
 
-    /** When {@code bytes} sent now have left the host, nanoseconds of simulated time. */
-    long uplink(Host from, int bytes, long nowNanos) {
+    /**
+     * Reserves the host's uplink for {@code bytes} and returns the virtual time at which they have been transmitted.
+     */
+    long reserveUplink(Host from, int bytes, long nowNanos) {
         if (from.bytesPerSecond == 0) return nowNanos;
         long start = Math.max(nowNanos, from.uplinkFreeNanos);
         from.uplinkFreeNanos = start + Math.max(1, bytes * SECOND / from.bytesPerSecond);
@@ -65,11 +67,11 @@ final class UdpTransport {
 
     long latencyNanos(Link link, Host from, Host to) {
         RandomGenerator random = from.linkRandom;
-        long nanos = link.latency().drawNanos(from.index, to.index, random);
+        long nanos = link.latency().sampleNanos(from.index, to.index, random);
         return link.jitterNanos() == 0 ? nanos : nanos + random.nextLong(link.jitterNanos() + 1);
     }
 
-    private void carry(Host from, Address to, ByteBuffer bytes, int size) {
+    private void transmit(Host from, Address to, ByteBuffer bytes, int size) {
         long now = simulation.nowNanos();
         Host receiver = simulation.hostAt(to);
         if (receiver == null) {
@@ -80,30 +82,30 @@ final class UdpTransport {
             simulation.dropped(from, to, size, DropReason.SENDER_QUEUE_FULL);
             return;
         }
-        long departs = uplink(from, size + Traffic.DATAGRAM_HEADER_BYTES, now);
+        long departureNanos = reserveUplink(from, size + Traffic.DATAGRAM_HEADER_BYTES, now);
         Network network = simulation.network();
         Link link = network.linkBetween(from, receiver);
         if (size > link.mtuBytes()) {
             simulation.dropped(from, to, size, DropReason.TOO_LARGE);
-        } else if (!network.isOpen(from, receiver, true, now)) {
+        } else if (!network.isReachable(from, receiver, true, now)) {
             simulation.dropped(from, to, size, DropReason.PARTITION);
         } else if (network.loses(link, from, receiver)) {
             simulation.dropped(from, to, size, DropReason.LOSS);
         } else {
-            deliverLater(link, from, receiver, to, bytes, departs);
-            if (Rng.happens(link.duplicate(), from.linkRandom)) deliverLater(link, from, receiver, to, bytes, departs);
+            deliverLater(link, from, receiver, to, bytes, departureNanos);
+            if (Rng.bernoulli(link.duplicate(), from.linkRandom)) deliverLater(link, from, receiver, to, bytes, departureNanos);
         }
     }
 
-    private void deliverLater(Link link, Host from, Host receiver, Address to, ByteBuffer bytes, long departsNanos) {
+    private void deliverLater(Link link, Host from, Host receiver, Address to, ByteBuffer bytes, long departureNanos) {
         RandomGenerator random = from.linkRandom;
-        long at = departsNanos + latencyNanos(link, from, receiver);
-        if (Rng.happens(link.reorder(), random)) at += random.nextLong(link.reorderNanos() + 1);
+        long arrivalNanos = departureNanos + latencyNanos(link, from, receiver);
+        if (Rng.bernoulli(link.reorder(), random)) arrivalNanos += random.nextLong(link.reorderNanos() + 1);
         Packet packet = pool.copyOf(bytes, from.address, from.index, to);
-        if (packet.sizeBytes > 0 && Rng.happens(link.corrupt(), random)) {
+        if (packet.sizeBytes > 0 && Rng.bernoulli(link.corrupt(), random)) {
             int bit = random.nextInt(packet.sizeBytes * 8);
             packet.bytes.put(bit >> 3, (byte) (packet.bytes.get(bit >> 3) ^ 1 << (bit & 7)));
         }
-        simulation.agenda().add(at, EventQueue.DATAGRAM, receiver.index, 0, packet);
+        simulation.eventQueue().add(arrivalNanos, EventQueue.DATAGRAM, receiver.index, 0, packet);
     }
 }

@@ -1,3 +1,3 @@
-/** Runs any machine on a virtual network: virtual time, links that carry encoded bytes, faults, invariants. */
+/** Deterministic simulation of any machine: virtual time, links that carry encoded bytes, and fault injection. */
 @org.jspecify.annotations.NullMarked
 package dev.grapevine.sim;

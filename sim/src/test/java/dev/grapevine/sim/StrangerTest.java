@@ -126,7 +126,7 @@ class StrangerTest {
         cluster(KeyRing.of(key(1)));
         Host sender = sim.hosts().get(2);
         PacketCapture tap = PacketCapture.on(sim, 1_000_000);
-        sim.loseSent(sender, new Loss.Independent(1));
+        sim.setOutboundLoss(sender, new Loss.Independent(1));
         sim.command(sender, new TopicCommand.Publish("t", Guarantee.RELIABLE, 60_000, new byte[3]));
         sim.runFor(Duration.ofMillis(10));
         sim.crash(sender);
@@ -141,11 +141,11 @@ class StrangerTest {
     void aMemberThatWasSilentForLongProvesThatItStillRuns() {
         cluster(KeyRing.of(key(1)));
         Host away = sim.hosts().get(2);
-        sim.loseSent(away, new Loss.Independent(1));
-        sim.loseReceived(away, new Loss.Independent(1));
+        sim.setOutboundLoss(away, new Loss.Independent(1));
+        sim.setInboundLoss(away, new Loss.Independent(1));
         sim.runFor(Duration.ofHours(13));
-        sim.loseSent(away, Loss.NONE);
-        sim.loseReceived(away, Loss.NONE);
+        sim.setOutboundLoss(away, Loss.NONE);
+        sim.setInboundLoss(away, Loss.NONE);
         sim.runFor(Duration.ofMinutes(2));
         assertThat(liveMembers()).containsOnly(NODES);
     }

@@ -59,7 +59,7 @@ final class EpidemicPage {
 
     private static List<List<String>> rows(EpidemicResult result) {
         List<Metric> measures = new ArrayList<>(List.of(Metric.ROUNDS, Metric.T_AVE, Metric.PAYLOADS_PER_NODE));
-        if (result.experiment().spread() instanceof Dissemination.AntiEntropy)
+        if (result.experiment().dissemination() instanceof Dissemination.AntiEntropy)
             measures.add(Metric.PAYLOADS_PER_DELIVERY);
         else measures.addAll(List.of(Metric.RESIDUE, Metric.REACHED, Metric.COMPLETE));
         return measures.stream().map(measure -> row(result, measure)).toList();
@@ -70,8 +70,8 @@ final class EpidemicPage {
         String value = "";
         String section = "";
         for (Theory.Reference reference :
-                Theory.referencesFor(result.epidemic(), result.experiment().spread())) {
-            if (reference.measure() != measure) continue;
+                Theory.referencesFor(result.epidemic(), result.experiment().dissemination())) {
+            if (reference.metric() != measure) continue;
             value = Numbers.format(reference.value());
             section = "§" + reference.section() + (reference.runs() == 0 ? ", exact" : "");
         }
@@ -100,7 +100,7 @@ final class EpidemicPage {
         Summary summary = result.summary();
         double[] ours = percent(summary.curve());
         double[] theory =
-                percent(Theory.curve(result.epidemic(), result.experiment().spread(), ours.length));
+                percent(Theory.curve(result.epidemic(), result.experiment().dissemination(), ours.length));
         double[] x = new double[ours.length];
         page.plain(String.format(
                 "%7s  %-" + BAR + "s  %8s  %s",
@@ -140,7 +140,7 @@ final class EpidemicPage {
     }
 
     private static void tree(Page page, EpidemicResult result) {
-        if (!(result.experiment().spread() instanceof Dissemination.AntiEntropy)) return;
+        if (!(result.experiment().dissemination() instanceof Dissemination.AntiEntropy)) return;
         PropagationTree tree = PropagationTree.of(result.epidemic(), SHOWN_NODES, result.seed());
         int nodes = tree.node().length; // it reaches all
         String note = "One epidemic by the same rules"

@@ -49,7 +49,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
     }
 
     String unit() {
-        if (experiment.spread() instanceof Dissemination.Flooding) return "hops";
+        if (experiment.dissemination() instanceof Dissemination.Flooding) return "hops";
         return switch (epidemic().clock()) {
             case SYNCHRONOUS -> "rounds";
             case POISSON, PERIODIC -> "periods";
@@ -57,7 +57,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
     }
 
     String title() {
-        String rule = switch (experiment.spread()) {
+        String rule = switch (experiment.dissemination()) {
             case Dissemination.AntiEntropy() -> epidemic().exchange().label();
             case Dissemination.RumorMongering(var rumor) ->
                 epidemic().exchange().label() + " rumor mongering, " + rumor.label();
@@ -70,7 +70,7 @@ record EpidemicResult(EpidemicOptions options, long seed, Experiment experiment,
                         ? ""
                         : " (" + Numbers.format(epidemic().live()) + " of them live)")
                 + ", " + rule
-                + (experiment.spread() instanceof Dissemination.Flooding
+                + (experiment.dissemination() instanceof Dissemination.Flooding
                         ? ""
                         : ", fanout " + epidemic().fanout())
                 + ", " + epidemic().clock().label() + " clock"

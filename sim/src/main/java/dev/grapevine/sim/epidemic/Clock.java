@@ -1,8 +1,8 @@
 package dev.grapevine.sim.epidemic;
 
-/** When nodes call. The figures depend on the clock, so every result names its own. */
+/** The time model: when nodes contact their peers. Results depend on it, so every report names it. */
 public enum Clock {
-    /** All nodes call at once, each with what it knew when the round began. */
+    /** Synchronous rounds: all nodes call at once, using their state from the start of the round. */
     SYNCHRONOUS("synchronous"),
     /** Each node calls at the ticks of its own Poisson process of rate one per period; contacts take no time. */
     POISSON("poisson"),
@@ -11,8 +11,8 @@ public enum Clock {
 
     private final String label;
 
-    Clock(String word) {
-        this.label = word;
+    Clock(String label) {
+        this.label = label;
     }
 
     /** The name on the command line and in reports. */
@@ -21,14 +21,14 @@ public enum Clock {
     }
 
     /**
-     * The clock of that name.
+     * Returns the clock with the given label.
      *
      * @throws IllegalArgumentException if there is none
      */
-    public static Clock of(String word) {
+    public static Clock of(String label) {
         for (Clock clock : values()) {
-            if (clock.label.equals(word)) return clock;
+            if (clock.label.equals(label)) return clock;
         }
-        throw new IllegalArgumentException("unknown clock '" + word + "': synchronous, poisson or periodic");
+        throw new IllegalArgumentException("unknown clock '" + label + "': synchronous, poisson or periodic");
     }
 }

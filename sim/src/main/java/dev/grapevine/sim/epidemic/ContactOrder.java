@@ -4,6 +4,6 @@ package dev.grapevine.sim.epidemic;
 public enum ContactOrder {
     /** Each contact ends before the next begins, so the second peer receives what the first one sent. */
     SEQUENTIAL,
-    /** All contacts start with what the caller knew at its tick, as when a node sends all its digests at once. */
+    /** All contacts use the caller's state at the tick, as when a node sends all its digests at once. */
     CONCURRENT
 }

@@ -1,13 +1,13 @@
 package dev.grapevine.sim.epidemic;
 
 /**
- * Predicts how many periods a cluster needs, as a reference for measurements. It uses the model that real timers
- * follow: each node calls once a period at its own random phase, and a contact takes no time. Seeded Monte Carlo over
- * exact dynamics; about 0.1 s for 100 nodes and 1000 runs.
+ * A Monte Carlo estimate of the gossip periods a cluster needs to converge, as a reference for measurements. It models
+ * real timers: each node calls once per period at its own random phase, and contacts take no time. Takes about 0.1 s
+ * for 100 nodes and 1000 runs.
  *
- * @param mean          mean periods from the moment one node knows until all do
- * @param sd            standard deviation of one run, periods
- * @param runs          how many runs the two figures come from
+ * @param mean mean number of periods from one informed node to all
+ * @param sd standard deviation of one run, in periods
+ * @param runs the sample size
  */
 public record ConvergenceEstimate(double mean, double sd, int runs) {
     /**
@@ -20,7 +20,7 @@ public record ConvergenceEstimate(double mean, double sd, int runs) {
      * @param pushSuccess probability that a push arrives, {@code (0, 1]}
      * @param pullSuccess probability that a request and its answer both arrive, {@code (0, 1]}
      * @param runs        at least 2
-     * @param seed        same seed, same figures
+     * @param seed        determines the result
      * @throws IllegalArgumentException outside these ranges
      */
     public static ConvergenceEstimate estimate(
@@ -32,7 +32,7 @@ public record ConvergenceEstimate(double mean, double sd, int runs) {
             double pullSuccess,
             int runs,
             long seed) {
-        if (runs < 2) throw new IllegalArgumentException("at least 2 runs, not " + runs);
+        if (runs < 2) throw new IllegalArgumentException("runs must be at least 2: " + runs);
         LinkReliability link = new LinkReliability(pushSuccess, pullSuccess, 1);
         Epidemic epidemic = new Epidemic(nodes, nodes, exchange, fanout, Clock.PERIODIC, link);
         double sum = 0;

@@ -1,11 +1,11 @@
 package dev.grapevine.sim.epidemic;
 
-/** The rule by which an update spreads, and so when spreading stops. */
+/** The dissemination strategy, which also determines when a run ends. */
 public sealed interface Dissemination {
-    /** All nodes go on calling. Ends when every live node knows. */
+    /** Anti-entropy: all nodes keep gossiping. Ends when every live node is informed. */
     record AntiEntropy() implements Dissemination {}
 
-    /** Nodes lose interest one by one. Ends when no node is interested (Demers et al. 1987, §1.4). */
+    /** Rumor mongering (Demers et al. 1987, §1.4). Ends when the rumor is no longer hot at any node. */
     record RumorMongering(StopRule rumor) implements Dissemination {}
 
     /** Each node sends to {@code fanout} peers when it first receives the update, and never again. */
@@ -33,10 +33,10 @@ public sealed interface Dissemination {
     }
 
     /**
-     * Flooding: each node forwards the update to its neighbours in a random regular graph, except to the one it came
+     * Flooding: each node forwards the update to its neighbors in a random regular graph, except to the one it came
      * from.
      *
-     * @param degree neighbours of every node, 3 to 1000
+     * @param degree neighbors of every node, 3 to 1000
      */
     record Flooding(int degree) implements Dissemination {
         /** Checks the range. */

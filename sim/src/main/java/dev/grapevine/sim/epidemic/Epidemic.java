@@ -1,14 +1,14 @@
 package dev.grapevine.sim.epidemic;
 
 /**
- * A plain epidemic: one node knows an update, which spreads until every live node knows it.
+ * The parameters of an epidemic in which one update spreads from a single node.
  *
- * @param nodes    members that nodes may call, 1 to 10⁹
- * @param live     how many of them run, 1 to {@code nodes}; calls to the others are wasted
+ * @param nodes cluster size, 1 to 10⁹
+ * @param live number of live nodes, 1 to {@code nodes}; contacts with the others are wasted
  * @param exchange the direction in which a contact carries the update
- * @param fanout   distinct peers called by a node at each tick, 1 to {@code nodes - 1}
- * @param clock    when nodes call
- * @param link     the probabilities that messages arrive
+ * @param fanout distinct peers that a node contacts per tick, 1 to {@code nodes - 1}
+ * @param clock the time model
+ * @param link the delivery probabilities
  */
 public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock clock, LinkReliability link) {
     /** The largest number of nodes. */
@@ -25,22 +25,22 @@ public record Epidemic(int nodes, int live, Exchange exchange, int fanout, Clock
                     "fanout must be within 1 to nodes - 1 = " + (nodes - 1) + ", not " + fanout);
     }
 
-    /** All nodes live, synchronous rounds, nothing lost. */
+    /** Creates an epidemic with synchronous rounds, no crashed nodes and no loss. */
     public static Epidemic of(int nodes, Exchange exchange, int fanout) {
         return new Epidemic(nodes, nodes, exchange, fanout, Clock.SYNCHRONOUS, LinkReliability.PERFECT);
     }
 
-    /** The same with another clock. */
+    /** Returns a copy with the given clock. */
     public Epidemic with(Clock other) {
         return new Epidemic(nodes, live, exchange, fanout, other, link);
     }
 
-    /** The same with other links. */
+    /** Returns a copy with the given delivery probabilities. */
     public Epidemic with(LinkReliability other) {
         return new Epidemic(nodes, live, exchange, fanout, clock, other);
     }
 
-    /** The same with only so many nodes running. */
+    /** Returns a copy with the given number of live nodes. */
     public Epidemic withLive(int other) {
         return new Epidemic(nodes, other, exchange, fanout, clock, link);
     }

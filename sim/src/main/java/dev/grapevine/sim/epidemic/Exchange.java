@@ -11,8 +11,8 @@ public enum Exchange {
 
     private final String label;
 
-    Exchange(String word) {
-        this.label = word;
+    Exchange(String label) {
+        this.label = label;
     }
 
     boolean pushes() {
@@ -29,14 +29,14 @@ public enum Exchange {
     }
 
     /**
-     * The exchange of that name.
+     * Returns the exchange with the given label.
      *
      * @throws IllegalArgumentException if there is none
      */
-    public static Exchange of(String word) {
+    public static Exchange of(String label) {
         for (Exchange exchange : values()) {
-            if (exchange.label.equals(word)) return exchange;
+            if (exchange.label.equals(label)) return exchange;
         }
-        throw new IllegalArgumentException("unknown exchange '" + word + "': push, pull or push-pull");
+        throw new IllegalArgumentException("unknown exchange '" + label + "': push, pull or push-pull");
     }
 }

@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one epidemic many times. Large clusters use all threads for each run, small ones one thread per run. The results
- * are the same either way.
+ * A Monte Carlo experiment that runs one epidemic many times. Large clusters are parallelized within a run, small ones
+ * across runs; the thread count never changes a result.
  */
 public final class Experiment {
-    /** The most runs of one experiment. */
+    /** The maximum number of runs. */
     public static final int MAX_RUNS = 10_000_000;
 
     /** Receives the progress, possibly from several threads at once. */
@@ -20,64 +20,64 @@ public final class Experiment {
         Progress NONE = (run, round, informed) -> {};
 
         /**
-         * A large run finished a round, or any run ended.
+         * Called when a large run finishes a round, and when any run ends.
          *
-         * @param run      which, from zero
-         * @param round    the round just finished, or -1 when the run ended
-         * @param informed how many nodes know
+         * @param run the zero-based index of the run
+         * @param round the round just finished, or -1 when the run has ended
+         * @param informed the number of informed nodes
          */
-        void at(int run, int round, long informed);
+        void update(int run, int round, long informed);
     }
 
     private final Epidemic epidemic;
-    private final Dissemination spread;
+    private final Dissemination dissemination;
     private final long seed;
     private final int threads;
-    private final AtomicReferenceArray<@Nullable RunResult> outcomes;
+    private final AtomicReferenceArray<@Nullable RunResult> results;
     private volatile long startedNanos = System.nanoTime();
 
     /**
-     * Sets up the runs; {@link #run} does them.
+     * Creates an experiment; {@link #run} executes it.
      *
-     * @param runs    1 to 10⁷
-     * @param seed    same seed, same results
-     * @param threads 1 to 1024; never changes a result
-     * @throws IllegalArgumentException if a number is out of range or the parts do not fit together
+     * @param runs 1 to 10⁷
+     * @param seed determines the results
+     * @param threads 1 to 1024
+     * @throws IllegalArgumentException if an argument is out of range or the combination is not supported
      */
-    public Experiment(Epidemic epidemic, Dissemination spread, int runs, long seed, int threads) {
+    public Experiment(Epidemic epidemic, Dissemination dissemination, int runs, long seed, int threads) {
         if (runs < 1 || runs > MAX_RUNS)
             throw new IllegalArgumentException("runs must be within 1 to 1e7, not " + runs);
         if (threads < 1 || threads > 1024)
             throw new IllegalArgumentException("threads must be within 1 to 1024, not " + threads);
-        check(epidemic, spread);
+        check(epidemic, dissemination);
         this.epidemic = epidemic;
-        this.spread = spread;
+        this.dissemination = dissemination;
         this.seed = seed;
         this.threads = threads;
-        this.outcomes = new AtomicReferenceArray<>(runs);
+        this.results = new AtomicReferenceArray<>(runs);
     }
 
-    private static void check(Epidemic epidemic, Dissemination spread) {
-        if (spread instanceof Dissemination.AntiEntropy) return;
+    private static void check(Epidemic epidemic, Dissemination dissemination) {
+        if (dissemination instanceof Dissemination.AntiEntropy) return;
         if (epidemic.clock() != Clock.SYNCHRONOUS)
             throw new IllegalArgumentException(
-                    "only plain epidemics run on a " + epidemic.clock().label() + " clock");
+                    "only anti-entropy supports a " + epidemic.clock().label() + " clock");
         if (epidemic.nodes() > 100_000_000)
-            throw new IllegalArgumentException("only plain epidemics go beyond 1e8 nodes, not " + epidemic.nodes());
-        boolean pushOnly = !(spread instanceof Dissemination.RumorMongering);
+            throw new IllegalArgumentException("only anti-entropy supports more than 1e8 nodes: " + epidemic.nodes());
+        boolean pushOnly = !(dissemination instanceof Dissemination.RumorMongering);
         if (pushOnly && epidemic.exchange() != Exchange.PUSH)
-            throw new IllegalArgumentException("bounded forwarding and flooding push, they do not "
+            throw new IllegalArgumentException("bounded forwarding and flooding support only push, not "
                     + epidemic.exchange().label());
-        if (spread instanceof Dissemination.Flooding(int degree)) {
+        if (dissemination instanceof Dissemination.Flooding(int degree)) {
             if (degree >= epidemic.nodes() || ((long) degree * epidemic.nodes() & 1) != 0)
-                throw new IllegalArgumentException("no graph has " + epidemic.nodes() + " nodes of degree " + degree);
+                throw new IllegalArgumentException("no regular graph has " + epidemic.nodes() + " nodes of degree " + degree);
             if (degree > 3 * (epidemic.nodes() - 1) / 4)
                 throw new IllegalArgumentException(
-                        "a degree of " + degree + " is too near to a full mesh of " + epidemic.nodes() + " nodes");
+                        "a degree of " + degree + " is too close to a full mesh of " + epidemic.nodes() + " nodes");
             if ((long) degree * epidemic.nodes() > 1_000_000_000)
                 throw new IllegalArgumentException("nodes times degree must be at most 1e9");
             if (!epidemic.link().equals(LinkReliability.PERFECT))
-                throw new IllegalArgumentException("flooding over an overlay is without loss");
+                throw new IllegalArgumentException("flooding does not support loss");
         }
     }
 
@@ -88,43 +88,43 @@ public final class Experiment {
 
     /** The number of runs requested. */
     public int runs() {
-        return outcomes.length();
+        return results.length();
     }
 
     /** The rule by which the update spreads. */
-    public Dissemination spread() {
-        return spread;
+    public Dissemination dissemination() {
+        return dissemination;
     }
 
     /**
-     * Does all runs.
+     * Executes all runs.
      *
      * @throws CancelledException if this thread is interrupted
      */
     public Summary run(Progress progress) {
         startedNanos = System.nanoTime();
-        boolean blocks = spread instanceof Dissemination.AntiEntropy
+        boolean blocks = dissemination instanceof Dissemination.AntiEntropy
                 && epidemic.clock() == Clock.SYNCHRONOUS
-                && BlockRounds.suits(epidemic);
+                && BlockRounds.supports(epidemic);
         try (WorkerPool workers = new WorkerPool(threads)) {
             if (blocks) {
-                for (int run = 0; run < outcomes.length(); run++) {
-                    done(run, BlockRounds.run(epidemic, seed, run, workers, progress), progress);
+                for (int run = 0; run < results.length(); run++) {
+                    recordResult(run, BlockRounds.run(epidemic, seed, run, workers, progress), progress);
                 }
             } else {
-                workers.runAll(outcomes.length(), (worker, run) -> done(run, one(run), progress));
+                workers.runAll(results.length(), (worker, run) -> recordResult(run, runOne(run), progress));
             }
         }
         return summary();
     }
 
-    private void done(int run, RunResult outcome, Progress progress) {
-        outcomes.set(run, outcome);
-        progress.at(run, -1, outcome.informed()[outcome.informed().length - 1]);
+    private void recordResult(int run, RunResult result, Progress progress) {
+        results.set(run, result);
+        progress.update(run, -1, result.informed()[result.informed().length - 1]);
     }
 
-    private RunResult one(long run) {
-        return switch (spread) {
+    private RunResult runOne(long run) {
+        return switch (dissemination) {
             case Dissemination.AntiEntropy() ->
                 switch (epidemic.clock()) {
                     case SYNCHRONOUS -> DirectRounds.run(epidemic, seed, run);
@@ -138,15 +138,15 @@ public final class Experiment {
         };
     }
 
-    /** The figures of the runs done so far. Other threads may call this during {@link #run}. */
+    /** Summarizes the runs completed so far. Other threads may call this during {@link #run}. */
     public Summary summary() {
-        RunResult[] done = new RunResult[outcomes.length()];
+        RunResult[] completed = new RunResult[results.length()];
         int count = 0;
-        for (int run = 0; run < done.length; run++) {
-            RunResult outcome = outcomes.get(run);
-            if (outcome != null) done[count++] = outcome;
+        for (int run = 0; run < completed.length; run++) {
+            RunResult result = results.get(run);
+            if (result != null) completed[count++] = result;
         }
-        List<RunResult> finished = List.of(Objects.requireNonNull(Arrays.copyOf(done, count)));
+        List<RunResult> finished = List.of(Objects.requireNonNull(Arrays.copyOf(completed, count)));
         return Summary.of(finished, epidemic.live(), (System.nanoTime() - startedNanos) / 1e9);
     }
 }

@@ -12,39 +12,39 @@ final class ForwardRun {
      */
     static RunResult run(Epidemic epidemic, int sends, long seed, long run) {
         int live = epidemic.live();
-        RandomStream draws = RandomStream.of(seed, run, 0, 0, 0);
-        Peers peers = new Peers(epidemic.nodes(), epidemic.fanout());
+        RandomStream random = RandomStream.of(seed, run, 0, 0, 0);
+        PeerSampler peers = new PeerSampler(epidemic.nodes(), epidemic.fanout());
         long push = RandomStream.threshold(epidemic.link().push());
         long[] known = new long[(epidemic.nodes() + 63) >>> 6];
-        int[] reached = new int[live]; // in the order of delivery; those before `quiet` have used up their sends
-        reached[0] = draws.below(live);
+        int[] reached = new int[live]; // in delivery order; nodes before index exhausted have used up their sends
+        reached[0] = random.nextInt(live);
         known[reached[0] >>> 6] |= 1L << reached[0];
-        int[] left = new int[live];
-        left[0] = sends;
+        int[] sendsLeft = new int[live];
+        sendsLeft[0] = sends;
         int informed = 1;
-        int quiet = 0;
+        int exhausted = 0;
         long sent = 0;
         long useful = 0;
-        int last = 0;
-        Tally tally = new Tally(1);
-        while (quiet < informed && epidemic.nodes() > 1) {
-            int talking = informed;
-            for (int i = quiet; i < talking; i++) {
-                int[] picked = peers.pick(reached[i], draws);
-                for (int j = 0; j < picked.length && left[i] > 0; j++, left[i]--) {
+        int lastRound = 0;
+        InformedCounts tally = new InformedCounts(1);
+        while (exhausted < informed && epidemic.nodes() > 1) {
+            int informedBefore = informed;
+            for (int i = exhausted; i < informedBefore; i++) {
+                int[] picked = peers.pick(reached[i], random);
+                for (int j = 0; j < picked.length && sendsLeft[i] > 0; j++, sendsLeft[i]--) {
                     int peer = picked[j];
                     sent++;
-                    if (peer >= live || draws.coin(push) == 0 || (known[peer >>> 6] >>> peer & 1) != 0) continue;
+                    if (peer >= live || random.bernoulli(push) == 0 || (known[peer >>> 6] >>> peer & 1) != 0) continue;
                     known[peer >>> 6] |= 1L << peer;
                     useful++;
-                    left[informed] = sends;
+                    sendsLeft[informed] = sends;
                     reached[informed++] = peer;
                 }
             }
-            while (quiet < informed && left[quiet] == 0) quiet++; // the oldest finish first
+            while (exhausted < informed && sendsLeft[exhausted] == 0) exhausted++; // the oldest finish first
             tally.add(informed);
-            if (informed > talking) last = tally.rounds();
+            if (informed > informedBefore) lastRound = tally.rounds();
         }
-        return tally.outcome(last, sent, useful, sent, live);
+        return tally.toResult(lastRound, sent, useful, sent, live);
     }
 }

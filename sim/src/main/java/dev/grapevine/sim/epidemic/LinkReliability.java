@@ -8,7 +8,7 @@ package dev.grapevine.sim.epidemic;
  * @param reply   probability that its answer arrives, {@code (0, 1]}
  */
 public record LinkReliability(double push, double request, double reply) {
-    /** Nothing is lost. */
+    /** No loss. */
     public static final LinkReliability PERFECT = new LinkReliability(1, 1, 1);
 
     /** Checks the ranges. */
@@ -19,7 +19,8 @@ public record LinkReliability(double push, double request, double reply) {
     }
 
     /**
-     * Every one-way message is lost with this probability: a push crosses once, a pull twice.
+     * Returns the reliability if every message is lost with probability {@code loss}. A push takes one message, a pull
+     * two.
      *
      * @throws IllegalArgumentException outside {@code [0, 1)}
      */

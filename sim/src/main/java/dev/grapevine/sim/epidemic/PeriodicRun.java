@@ -11,20 +11,20 @@ final class PeriodicRun {
     private PeriodicRun() {}
 
     static RunResult run(Epidemic epidemic, ContactOrder order, long seed, long run, @Nullable PropagationTree tree) {
-        Calls calls = new Calls(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree);
-        Tally tally = new Tally(1);
+        EpidemicState state = new EpidemicState(epidemic, RandomStream.of(seed, run, 0, 0, 0), tree);
+        InformedCounts tally = new InformedCounts(1);
         double rounds = 0;
-        for (int period = 0; calls.informed < calls.live; period++) {
-            for (int node = 0; node < calls.live; node++) {
-                if (!calls.pulls && !calls.knew(node)) continue; // has nothing to push
-                calls.now = period + (node + 0.5) / calls.live;
-                calls.call(node, order == ContactOrder.CONCURRENT);
-                if (calls.informed < calls.live) continue;
-                rounds = period + calls.draws.orderStatistic(node + 1L, calls.live);
+        for (int period = 0; state.informed < state.live; period++) {
+            for (int node = 0; node < state.live; node++) {
+                if (!state.pulls && !state.isInformed(node)) continue; // has nothing to push
+                state.now = period + (node + 0.5) / state.live;
+                state.call(node, order == ContactOrder.CONCURRENT);
+                if (state.informed < state.live) continue;
+                rounds = period + state.random.orderStatistic(node + 1L, state.live);
                 break;
             }
-            tally.add(calls.informed);
+            tally.add(state.informed);
         }
-        return calls.outcome(tally, rounds);
+        return state.outcome(tally, rounds);
     }
 }

@@ -3,7 +3,7 @@ package dev.grapevine.sim.epidemic;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** How one update spread, for drawings: the path of each delivery. */
+/** The tree along which one update spread, for visualization. */
 public final class PropagationTree {
     private final BitSet reached = new BitSet();
     private int[] node = new int[16];
@@ -12,26 +12,26 @@ public final class PropagationTree {
     private int count;
 
     /**
-     * Runs an epidemic like {@code epidemic} among at most {@code most} nodes.
+     * Runs {@code epidemic}, scaled down to at most {@code maxNodes} nodes, and returns its tree.
      *
      * @param maxNodes 1 to 10⁵
      */
     public static PropagationTree of(Epidemic epidemic, int maxNodes, long seed) {
         if (maxNodes < 1 || maxNodes > 100_000)
-            throw new IllegalArgumentException("most is " + maxNodes + ": 1 to 100000");
+            throw new IllegalArgumentException("maxNodes must be in 1..100000: " + maxNodes);
         int size = Math.min(epidemic.nodes(), maxNodes);
         int fanout = Math.clamp(epidemic.fanout(), 1, Math.max(1, size - 1));
-        Epidemic small = new Epidemic(size, size, epidemic.exchange(), fanout, epidemic.clock(), epidemic.link());
+        Epidemic scaled = new Epidemic(size, size, epidemic.exchange(), fanout, epidemic.clock(), epidemic.link());
         PropagationTree tree = new PropagationTree();
-        switch (small.clock()) {
-            case SYNCHRONOUS -> DirectRounds.run(small, seed, 0, tree);
-            case POISSON -> PoissonRun.run(small, seed, 0, tree);
-            case PERIODIC -> PeriodicRun.run(small, ContactOrder.SEQUENTIAL, seed, 0, tree);
+        switch (scaled.clock()) {
+            case SYNCHRONOUS -> DirectRounds.run(scaled, seed, 0, tree);
+            case POISSON -> PoissonRun.run(scaled, seed, 0, tree);
+            case PERIODIC -> PeriodicRun.run(scaled, ContactOrder.SEQUENTIAL, seed, 0, tree);
         }
         return tree;
     }
 
-    /** Notes the first delivery to a node. {@code parent} is the sender, -1 where it began. */
+    /** Records a delivery unless the node already had one. {@code parent} is the sender, or -1 for the source. */
     public void add(int node, int parent, double at) {
         if (reached.get(node)) return;
         reached.set(node);
@@ -55,7 +55,7 @@ public final class PropagationTree {
         return Arrays.copyOf(parent, count);
     }
 
-    /** When: the round, or the time in periods. */
+    /** Returns the delivery times, as rounds or periods. */
     public double[] at() {
         return Arrays.copyOf(at, count);
     }

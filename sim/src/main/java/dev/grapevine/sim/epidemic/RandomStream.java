@@ -1,9 +1,9 @@
 package dev.grapevine.sim.epidemic;
 
 /**
- * A stream of random numbers. Its name is its purpose (seed, run, round, block, use), never the thread that draws, so
- * threads can share the work in any way. SplitMix64 (Steele, Lea, Flood, OOPSLA 2014) with its own increment for every
- * stream. Everything above 64-bit integers goes through {@link StrictMath}, so all JVMs agree to the bit.
+ * A random stream keyed by (seed, run, round, block, purpose) rather than by thread, so results do not depend on
+ * scheduling. Uses SplitMix64 (Steele, Lea, Flood, OOPSLA 2014) with a separate increment per stream, and {@link
+ * StrictMath} for floating point, so all JVMs agree bit for bit.
  */
 final class RandomStream {
     private static final double UNIT = 0x1.0p-53;
@@ -17,15 +17,15 @@ final class RandomStream {
     }
 
     static RandomStream of(long seed, long run, long round, long block, long purpose) {
-        long name = mix(seed + 0x9e3779b97f4a7c15L);
-        name = mix(name ^ (run + 0x632be59bd9b4e019L));
-        name = mix(name ^ (round + 0xd1b54a32d192ed03L));
-        name = mix(name ^ (block + 0x8cb92ba72f3d8dd7L));
-        name = mix(name ^ (purpose + 0xaef17502108ef2d9L));
-        long gamma = mix(name + 0x9e3779b97f4a7c15L) | 1;
-        // An increment with few bit changes mixes badly. This is the usual repair.
+        long key = mix(seed + 0x9e3779b97f4a7c15L);
+        key = mix(key ^ (run + 0x632be59bd9b4e019L));
+        key = mix(key ^ (round + 0xd1b54a32d192ed03L));
+        key = mix(key ^ (block + 0x8cb92ba72f3d8dd7L));
+        key = mix(key ^ (purpose + 0xaef17502108ef2d9L));
+        long gamma = mix(key + 0x9e3779b97f4a7c15L) | 1;
+        // An increment with few bit transitions mixes badly; this is SplitMix's standard fix.
         if (Long.bitCount(gamma ^ (gamma >>> 1)) < 24) gamma ^= 0xaaaaaaaaaaaaaaaaL;
-        return new RandomStream(name, gamma);
+        return new RandomStream(key, gamma);
     }
 
     static long mix(long z) {
@@ -38,24 +38,24 @@ final class RandomStream {
         return mix(state += gamma);
     }
 
-    /** Uniform in {@code [0, bound)}. The bias of at most {@code bound/2^64} is far too small to show in any run. */
-    int below(int bound) {
+    /** Returns a uniform integer in {@code [0, bound)}. The bias of at most {@code bound/2^64} is negligible. */
+    int nextInt(int bound) {
         return (int) Math.unsignedMultiplyHigh(nextLong(), bound);
     }
 
-    /** Uniform among the {@code nodes - 1} others. */
+    /** Picks one of the {@code nodes - 1} other nodes uniformly. */
     int peerOf(int self, int nodes) {
-        int peer = below(nodes - 1);
+        int peer = nextInt(nodes - 1);
         return peer >= self ? peer + 1 : peer;
     }
 
-    /** Uniform in {@code (0, 1)}. */
-    double unit() {
+    /** Returns a uniform value in {@code (0, 1)}. */
+    double nextDouble() {
         return ((nextLong() >>> 11) + 0.5) * UNIT;
     }
 
-    /** One with the probability whose {@link #threshold} is given, else zero. */
-    long coin(long threshold) {
+    /** Returns 1 with the probability encoded by {@link #threshold}, otherwise 0. */
+    long bernoulli(long threshold) {
         return (((nextLong() >>> 11) - threshold) >>> 63);
     }
 
@@ -64,19 +64,19 @@ final class RandomStream {
     }
 
     double exponential() {
-        return -StrictMath.log(unit());
+        return -StrictMath.log(nextDouble());
     }
 
     private double normal() {
         while (true) {
-            double x = 2 * unit() - 1;
-            double y = 2 * unit() - 1;
+            double x = 2 * nextDouble() - 1;
+            double y = 2 * nextDouble() - 1;
             double square = x * x + y * y;
             if (square < 1 && square > 0) return x * StrictMath.sqrt(-2 * StrictMath.log(square) / square);
         }
     }
 
-    /** Gamma variate of the given shape, at least one, and scale one (Marsaglia and Tsang, 2000). */
+    /** Samples a gamma variate with {@code shape >= 1} and scale 1 (Marsaglia and Tsang, 2000). */
     double gamma(double shape) {
         double d = shape - 1.0 / 3;
         double c = 1 / StrictMath.sqrt(9 * d);
@@ -85,36 +85,35 @@ final class RandomStream {
             double v = 1 + c * x;
             if (v <= 0) continue;
             v = v * v * v;
-            if (StrictMath.log(unit()) < 0.5 * x * x + d - d * v + d * StrictMath.log(v)) return d * v;
+            if (StrictMath.log(nextDouble()) < 0.5 * x * x + d - d * v + d * StrictMath.log(v)) return d * v;
         }
     }
 
-    /** The {@code rank}-th smallest of {@code count} uniform numbers, {@code 1 <= rank <= count}. */
+    /** Samples the {@code rank}-th smallest of {@code count} uniform values, {@code 1 <= rank <= count}. */
     double orderStatistic(long rank, long count) {
         double low = gamma(rank);
         return low / (low + gamma(count - rank + 1));
     }
 
     /**
-     * Poisson variate: by products of uniforms while small, else halved through a gamma variate (Ahrens, Dieter 1974).
+     * Samples a Poisson variate: by multiplying uniforms for a small mean, after reducing a large one with gamma
+     * variates (Ahrens and Dieter 1974).
      */
     long poisson(double mean) {
         long count = 0;
         while (mean > 64) {
             long m = (long) (mean * 0.875);
-            double at = gamma(m);
-            if (at > mean) return count + binomial(m - 1, mean / at);
+            double position = gamma(m);
+            if (position > mean) return count + binomial(m - 1, mean / position);
             count += m;
-            mean -= at;
+            mean -= position;
         }
         double limit = StrictMath.exp(-mean);
-        for (double product = unit(); product > limit; product *= unit()) count++;
+        for (double product = nextDouble(); product > limit; product *= nextDouble()) count++;
         return count;
     }
 
-    /**
-     * How many of {@code trials} succeed: inversion while few are expected, else transformed rejection (Hörmann 1993).
-     */
+    /** Samples a binomial variate: by inversion for a small mean, otherwise by transformed rejection (Hörmann 1993). */
     long binomial(long trials, double probability) {
         if (trials <= 0 || probability <= 0) return 0;
         if (probability >= 1) return trials;
@@ -122,42 +121,42 @@ final class RandomStream {
         return trials * probability < 10 ? byGaps(trials, probability) : byRejection(trials, probability);
     }
 
-    /** Jumps from success to success: the gap between two is geometric. */
+    /** Counts successes by skipping the geometrically distributed gaps between them. */
     private long byGaps(long trials, double probability) {
         double scale = 1 / StrictMath.log1p(-probability);
         long successes = 0;
-        double at = 0;
+        double position = 0;
         while (true) {
-            at += StrictMath.floor(StrictMath.log(unit()) * scale) + 1;
-            if (at > trials) return successes;
+            position += StrictMath.floor(StrictMath.log(nextDouble()) * scale) + 1;
+            if (position > trials) return successes;
             successes++;
         }
     }
 
     private long byRejection(long trials, double probability) {
-        double spread = StrictMath.sqrt(trials * probability * (1 - probability));
-        double b = 1.15 + 2.53 * spread;
+        double sd = StrictMath.sqrt(trials * probability * (1 - probability));
+        double b = 1.15 + 2.53 * sd;
         double a = -0.0873 + 0.0248 * b + 0.01 * probability;
-        double centre = trials * probability + 0.5;
+        double center = trials * probability + 0.5;
         double steepness = 0.92 - 4.2 / b;
-        double alpha = (2.83 + 5.1 / b) * spread;
+        double alpha = (2.83 + 5.1 / b) * sd;
         long mode = (long) ((trials + 1) * probability);
         double odds = StrictMath.log(probability / (1 - probability));
         double atMode = logFactorial(mode) + logFactorial(trials - mode);
         while (true) {
-            double u = unit() - 0.5;
-            double v = unit();
+            double u = nextDouble() - 0.5;
+            double v = nextDouble();
             double us = 0.5 - StrictMath.abs(u);
-            double at = StrictMath.floor((2 * a / us + b) * u + centre);
-            if (at < 0 || at > trials) continue;
-            long k = (long) at;
+            double position = StrictMath.floor((2 * a / us + b) * u + center);
+            if (position < 0 || position > trials) continue;
+            long k = (long) position;
             if (us >= 0.07 && v <= steepness) return k;
             double bound = StrictMath.log(v * alpha / (a / (us * us) + b));
             if (bound <= atMode - logFactorial(k) - logFactorial(trials - k) + (k - mode) * odds) return k;
         }
     }
 
-    /** ln k! by Stirling's series, exact sums below ten. */
+    /** Returns ln k!, summed exactly below ten and by Stirling's series above. */
     static double logFactorial(long k) {
         if (k < 10) {
             double sum = 0;

@@ -17,62 +17,62 @@ package dev.grapevine.sim.epidemic;
  */
 final class RumorRun {
     private static final byte HOT = 1;
-    private static final byte NEW = 2; // received in this cycle, interested from the next
-    private static final byte ASKED = 4;
+    private static final byte NEW = 2; // received in this cycle, hot from the next
+    private static final byte PULLED = 4;
     private static final byte NEEDED = 8;
 
     private final Epidemic epidemic;
-    private final StopRule rumor;
-    private final RandomStream draws;
-    private final Peers peers;
+    private final StopRule stopRule;
+    private final RandomStream random;
+    private final PeerSampler peers;
     private final int live;
     private final long push;
     private final long request;
     private final long reply;
     private final long[] known; // when the cycle began
     private final byte[] state;
-    private final short[] wasted;
+    private final short[] redundantContacts;
     private long informed = 1;
     private long sent;
     private long useful;
     private long contacts;
 
-    private RumorRun(Epidemic epidemic, StopRule rumor, long seed, long run) {
+    private RumorRun(Epidemic epidemic, StopRule stopRule, long seed, long run) {
         this.epidemic = epidemic;
-        this.rumor = rumor;
+        this.stopRule = stopRule;
         this.live = epidemic.live();
-        this.draws = RandomStream.of(seed, run, 0, 0, 0);
-        this.peers = new Peers(epidemic.nodes(), epidemic.fanout());
+        this.random = RandomStream.of(seed, run, 0, 0, 0);
+        this.peers = new PeerSampler(epidemic.nodes(), epidemic.fanout());
         this.push = RandomStream.threshold(epidemic.link().push());
         this.request = RandomStream.threshold(epidemic.link().request());
         this.reply = RandomStream.threshold(epidemic.link().reply());
         this.known = new long[(epidemic.nodes() + 63) >>> 6];
         this.state = new byte[live];
-        this.wasted = new short[live];
+        this.redundantContacts = new short[live];
     }
 
-    static RunResult run(Epidemic epidemic, StopRule rumor, long seed, long run) {
-        return new RumorRun(epidemic, rumor, seed, run).run();
+    static RunResult run(Epidemic epidemic, StopRule stopRule, long seed, long run) {
+        return new RumorRun(epidemic, stopRule, seed, run).run();
     }
 
     private RunResult run() {
-        int source = draws.below(live);
+        int source = random.nextInt(live);
         known[source >>> 6] |= 1L << source;
         state[source] = HOT;
-        Tally tally = new Tally(1);
-        int last = 0;
+        InformedCounts tally = new InformedCounts(1);
+        int lastRound = 0;
         for (long hot = 1; hot > 0 && epidemic.nodes() > 1; ) {
             long before = informed;
             switch (epidemic.exchange()) {
                 case PUSH -> pushes();
                 case PULL -> pulls();
-                case PUSH_PULL -> meetings();
+                case PUSH_PULL -> pushPulls();
             }
             hot = endCycle();
             tally.add(informed);
-            if (informed > before) last = tally.rounds();
+            if (informed > before) lastRound = tally.rounds();
         }
-        return tally.outcome(last, sent, useful, contacts, live);
+        return tally.toResult(lastRound, sent, useful, contacts, live);
     }
 
     private long endCycle() {
@@ -87,98 +87,98 @@ final class RumorRun {
         return hot;
     }
 
-    private boolean knew(int node) {
+    private boolean isInformed(int node) {
         return (known[node >>> 6] >>> node & 1) != 0;
     }
 
-    private boolean interested(int node) {
-        return knew(node) && (state[node] & HOT) != 0;
+    private boolean isHot(int node) {
+        return isInformed(node) && (state[node] & HOT) != 0;
     }
 
     private void inform(int node) {
-        if (knew(node) || (state[node] & NEW) != 0) return;
+        if (isInformed(node) || (state[node] & NEW) != 0) return;
         state[node] |= NEW;
         informed++;
     }
 
-    private void waste(int node) {
-        boolean over = rumor.counter() ? ++wasted[node] >= rumor.limit() : draws.below(rumor.limit()) == 0;
-        if (over) state[node] &= ~HOT;
+    private void countRedundant(int node) {
+        boolean stops = stopRule.counter() ? ++redundantContacts[node] >= stopRule.limit() : random.nextInt(stopRule.limit()) == 0;
+        if (stops) state[node] &= ~HOT;
     }
 
     private void pushes() {
         for (int node = 0; node < live; node++) {
-            if (!interested(node)) continue;
-            for (int peer : peers.pick(node, draws)) {
+            if (!isHot(node)) continue;
+            for (int peer : peers.pick(node, random)) {
                 contacts++;
                 sent++;
-                boolean arrived = peer < live && draws.coin(push) != 0;
-                boolean lacked = arrived && !knew(peer) && (rumor.counter() || (state[peer] & NEW) == 0);
-                useful += arrived && !knew(peer) ? 1 : 0;
+                boolean arrived = peer < live && random.bernoulli(push) != 0;
+                boolean susceptible = arrived && !isInformed(peer) && (stopRule.counter() || (state[peer] & NEW) == 0);
+                useful += arrived && !isInformed(peer) ? 1 : 0;
                 if (arrived) inform(peer);
-                if (!rumor.feedback() || (arrived && !lacked)) waste(node);
-                else if (lacked) wasted[node] = 0;
+                if (!stopRule.feedback() || (arrived && !susceptible)) countRedundant(node);
+                else if (susceptible) redundantContacts[node] = 0;
             }
         }
     }
 
     private void pulls() {
         long[] hot = new long[known.length];
-        for (int node = 0; node < live; node++) if (interested(node)) hot[node >>> 6] |= 1L << node;
+        for (int node = 0; node < live; node++) if (isHot(node)) hot[node >>> 6] |= 1L << node;
         for (int node = 0; node < live; node++) {
-            for (int peer : peers.pick(node, draws)) {
+            for (int peer : peers.pick(node, random)) {
                 contacts++;
-                if ((hot[peer >>> 6] >>> peer & 1) == 0 || draws.coin(request) == 0) continue;
+                if ((hot[peer >>> 6] >>> peer & 1) == 0 || random.bernoulli(request) == 0) continue;
                 sent++;
-                boolean lacked = !knew(node);
-                useful += lacked ? 1 : 0;
-                state[peer] |= lacked ? ASKED | NEEDED : ASKED;
-                if (draws.coin(reply) != 0) inform(node);
-                if (!rumor.feedback() || (!rumor.counter() && !lacked)) waste(peer);
+                boolean susceptible = !isInformed(node);
+                useful += susceptible ? 1 : 0;
+                state[peer] |= susceptible ? PULLED | NEEDED : PULLED;
+                if (random.bernoulli(reply) != 0) inform(node);
+                if (!stopRule.feedback() || (!stopRule.counter() && !susceptible)) countRedundant(peer);
             }
         }
         for (int node = 0; node < live; node++) {
-            if (rumor.feedback() && rumor.counter() && (state[node] & ASKED) != 0) {
-                if ((state[node] & NEEDED) != 0) wasted[node] = 0;
-                else waste(node);
+            if (stopRule.feedback() && stopRule.counter() && (state[node] & PULLED) != 0) {
+                if ((state[node] & NEEDED) != 0) redundantContacts[node] = 0;
+                else countRedundant(node);
             }
             state[node] &= HOT | NEW;
         }
     }
 
-    private void meetings() {
+    private void pushPulls() {
         long[] hot = new long[known.length];
-        for (int node = 0; node < live; node++) if (interested(node)) hot[node >>> 6] |= 1L << node;
+        for (int node = 0; node < live; node++) if (isHot(node)) hot[node >>> 6] |= 1L << node;
         for (int node = 0; node < live; node++) {
-            for (int peer : peers.pick(node, draws)) {
+            for (int peer : peers.pick(node, random)) {
                 contacts++;
                 boolean callerHot = (hot[node >>> 6] >>> node & 1) != 0;
                 boolean peerHot = (hot[peer >>> 6] >>> peer & 1) != 0;
                 if (!callerHot && !peerHot) continue;
-                if (peer >= live || draws.coin(push) == 0) {
+                if (peer >= live || random.bernoulli(push) == 0) {
                     if (callerHot) sent++;
-                    if (callerHot && !rumor.feedback()) waste(node);
+                    if (callerHot && !stopRule.feedback()) countRedundant(node);
                     continue;
                 }
                 sent++;
                 if (callerHot && peerHot) meet(node, peer);
                 else if (callerHot) offer(node, peer, true);
-                else offer(peer, node, draws.coin(reply) != 0);
+                else offer(peer, node, random.bernoulli(reply) != 0);
             }
         }
     }
 
     private void meet(int node, int peer) {
-        boolean both = !rumor.counter() || !rumor.feedback() || wasted[node] == wasted[peer];
-        int smaller = wasted[node] - wasted[peer];
-        if (both || smaller < 0) waste(node);
-        if (both || smaller > 0) waste(peer);
+        boolean both = !stopRule.counter() || !stopRule.feedback() || redundantContacts[node] == redundantContacts[peer];
+        int smaller = redundantContacts[node] - redundantContacts[peer];
+        if (both || smaller < 0) countRedundant(node);
+        if (both || smaller > 0) countRedundant(peer);
     }
 
     private void offer(int from, int to, boolean arrives) {
-        boolean lacked = !knew(to);
-        useful += lacked ? 1 : 0;
-        if (lacked && arrives) inform(to);
-        if (!lacked || !rumor.feedback()) waste(from);
+        boolean susceptible = !isInformed(to);
+        useful += susceptible ? 1 : 0;
+        if (susceptible && arrives) inform(to);
+        if (!susceptible || !stopRule.feedback()) countRedundant(from);
     }
 }

@@ -1,11 +1,12 @@
 package dev.grapevine.sim.epidemic;
 
 /**
- * When a node loses interest in a rumor (Demers et al., PODC 1987, §1.4).
+ * The rule by which a node stops spreading a rumor (Demers et al., PODC 1987, §1.4).
  *
- * @param feedback whether only useless calls count, else all do
- * @param counter  whether {@code limit} of them in a row end the interest, else each does with probability 1/limit
- * @param limit    the k of the paper, 1 to 1000
+ * @param feedback true if only redundant contacts count, false if all do (blind)
+ * @param counter true to stop after {@code limit} consecutive such contacts, false to stop with probability 1/limit at
+ *     each (coin)
+ * @param limit the paper's k, 1 to 1000
  */
 public record StopRule(boolean feedback, boolean counter, int limit) {
     /** Checks the range. */
@@ -14,9 +15,9 @@ public record StopRule(boolean feedback, boolean counter, int limit) {
     }
 
     /**
-     * The variant of that name, such as {@code feedback-counter:3}.
+     * Parses a label such as {@code feedback-counter:3}.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if it is invalid
      */
     public static StopRule of(String name) {
         int colon = name.indexOf(':');

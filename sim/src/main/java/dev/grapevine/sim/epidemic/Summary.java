@@ -4,23 +4,24 @@ import dev.grapevine.sim.Quantile;
 import java.util.List;
 
 /**
- * The combined results of an experiment's runs.
+ * The aggregated results of an experiment.
  *
- * @param runs               runs done
- * @param rounds             rounds, periods or hops until the last delivery
- * @param meanReception      t_ave: over the nodes reached, the source counting as zero; rounds or whole periods
- * @param payloadsPerNode    m: payloads sent per live node, without digests
- * @param payloadsPerDelivery payloads sent per node reached, with digests first, so that only nodes that lack them
- *     receive any
- * @param residue            share of live nodes never reached
- * @param complete           share of the runs that reached every live node
- * @param curve              mean share of informed live nodes, first at the start, then after each round or period
- * @param minCurve              the smallest such share among the runs, likewise at the start and after each round
- * @param maxCurve               the largest
- * @param roundsPerRun       of each run, ascending
- * @param contacts           calls made, in all runs
- * @param wallSeconds        time taken
- * @param hash               of every run's figures; equal for equal settings and seed
+ * @param runs number of completed runs
+ * @param rounds rounds, periods or hops until the last delivery
+ * @param meanReception t_ave: mean delivery time over the nodes reached, with the source as zero; in rounds or whole
+ *     periods
+ * @param payloadsPerNode m: payloads sent per live node, without digests
+ * @param payloadsPerDelivery payloads sent per node reached if digests are exchanged first, so that only uninformed
+ *     nodes receive any
+ * @param residue fraction of live nodes never reached
+ * @param complete fraction of runs that reached every live node
+ * @param curve mean informed fraction of live nodes, at the start and after each round or period
+ * @param minCurve the minimum of that fraction across runs
+ * @param maxCurve the maximum of that fraction across runs
+ * @param roundsPerRun the rounds of each run, ascending
+ * @param contacts total contacts in all runs
+ * @param wallSeconds elapsed real time
+ * @param hash of all results; equal for equal settings and seed
  */
 public record Summary(
         int runs,
@@ -37,61 +38,61 @@ public record Summary(
         double contacts,
         double wallSeconds,
         long hash) {
-    /** Mean and spread of one figure over the runs. */
+    /** Mean and standard deviation of one metric across runs. */
     public record Statistic(double mean, double sd) {}
 
-    /** Value that a share {@code q} of the runs does not exceed, {@code 0 < q <= 1}. */
+    /** Returns the {@code q}-quantile of the rounds per run, {@code 0 < q <= 1}. */
     public double quantile(double q) {
         if (runs == 0) return Double.NaN;
         return roundsPerRun[Quantile.index(runs, q)];
     }
 
-    static Summary of(List<RunResult> outcomes, int live, double wallSeconds) {
+    static Summary of(List<RunResult> results, int live, double wallSeconds) {
         int length = 1;
         double contacts = 0;
         long hash = 0;
-        for (RunResult outcome : outcomes) {
-            length = Math.max(length, outcome.informed().length);
-            contacts += outcome.contacts();
-            hash = RandomStream.mix(hash + 0x9e3779b97f4a7c15L) ^ outcome.hash();
+        for (RunResult result : results) {
+            length = Math.max(length, result.informed().length);
+            contacts += result.contacts();
+            hash = RandomStream.mix(hash + 0x9e3779b97f4a7c15L) ^ result.hash();
         }
         double[] curve = new double[length];
         double[] minCurve = new double[length];
         double[] maxCurve = new double[length];
         for (int i = 0; i < length; i++) {
-            double sum = 0; // of whole numbers, so that a full share is exactly 1
-            double fewest = live;
-            for (RunResult outcome : outcomes) {
-                long[] informed = outcome.informed();
-                double now = informed[Math.min(i, informed.length - 1)];
-                sum += now;
-                fewest = Math.min(fewest, now);
-                maxCurve[i] = Math.max(maxCurve[i], now / live);
+            double sum = 0; // sums integers, so that full coverage is exactly 1
+            double minInformed = live;
+            for (RunResult result : results) {
+                long[] informed = result.informed();
+                double count = informed[Math.min(i, informed.length - 1)];
+                sum += count;
+                minInformed = Math.min(minInformed, count);
+                maxCurve[i] = Math.max(maxCurve[i], count / live);
             }
-            curve[i] = sum / ((double) live * outcomes.size());
-            minCurve[i] = fewest / live;
+            curve[i] = sum / ((double) live * results.size());
+            minCurve[i] = minInformed / live;
         }
         return new Summary(
-                outcomes.size(),
-                statistic(outcomes.stream().mapToDouble(RunResult::rounds).toArray()),
+                results.size(),
+                statistic(results.stream().mapToDouble(RunResult::rounds).toArray()),
                 statistic(
-                        outcomes.stream().mapToDouble(RunResult::meanReception).toArray()),
-                statistic(outcomes.stream()
-                        .mapToDouble(o -> o.payloads() / (double) live)
+                        results.stream().mapToDouble(RunResult::meanReception).toArray()),
+                statistic(results.stream()
+                        .mapToDouble(result -> result.payloads() / (double) live)
                         .toArray()),
-                statistic(outcomes.stream()
-                        .mapToDouble(o -> o.checkedPayloads() / Math.max(1.0, (double) live - o.residue() - 1))
+                statistic(results.stream()
+                        .mapToDouble(result -> result.checkedPayloads() / Math.max(1.0, (double) live - result.residue() - 1))
                         .toArray()),
-                statistic(outcomes.stream()
-                        .mapToDouble(o -> o.residue() / (double) live)
+                statistic(results.stream()
+                        .mapToDouble(result -> result.residue() / (double) live)
                         .toArray()),
-                statistic(outcomes.stream()
-                        .mapToDouble(o -> o.residue() == 0 ? 1 : 0)
+                statistic(results.stream()
+                        .mapToDouble(result -> result.residue() == 0 ? 1 : 0)
                         .toArray()),
                 curve,
                 minCurve,
                 maxCurve,
-                outcomes.stream().mapToDouble(RunResult::rounds).sorted().toArray(),
+                results.stream().mapToDouble(RunResult::rounds).sorted().toArray(),
                 contacts,
                 wallSeconds,
                 hash);

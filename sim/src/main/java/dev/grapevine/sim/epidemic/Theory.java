@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The reference figures from theory and papers. Tests compare the array engine with them, and reports print them beside
- * ours.
+ * Reference values from theory and papers. Tests check the epidemic engine against them, and reports print them next to
+ * the measured values.
  */
 public final class Theory {
-    /** The figure of a {@link Summary} that a reference is about. */
+    /** The metric of a {@link Summary} that a reference value describes. */
     public enum Metric {
         /** Rounds, periods or hops until the last delivery. */
         ROUNDS("rounds"),
-        /** Rounds until no node forwards any more: the last nodes reached still forward, in vain. */
+        /** Rounds until all forwarding stops, including the redundant round of the last nodes reached. */
         ROUNDS_TO_QUIET("roundsToQuiet"),
         /** Mean round of reception. */
         T_AVE("tAve"),
@@ -27,17 +27,17 @@ public final class Theory {
         PAYLOADS_PER_NODE("payloadsPerNode"),
         /** Payloads per delivery with digests first. */
         PAYLOADS_PER_DELIVERY("payloadsPerDelivery"),
-        /** Share of the nodes never reached. */
+        /** Fraction of nodes never reached. */
         RESIDUE("residue"),
-        /** Share of the nodes reached. */
+        /** Fraction of nodes reached. */
         REACHED("reached"),
-        /** Share of the runs that reached everyone. */
+        /** Fraction of runs that reached every node. */
         COMPLETE("complete");
 
         private final String label;
 
-        Metric(String word) {
-            this.label = word;
+        Metric(String label) {
+            this.label = label;
         }
 
         /** The name in tables. */
@@ -45,7 +45,7 @@ public final class Theory {
             return label;
         }
 
-        /** Our value of this figure. */
+        /** Extracts this metric from a summary. */
         public Summary.Statistic of(Summary summary) {
             return switch (this) {
                 case ROUNDS -> summary.rounds();
@@ -63,46 +63,46 @@ public final class Theory {
             };
         }
 
-        static Metric of(String word) {
-            for (Metric measure : values()) {
-                if (measure.label.equals(word)) return measure;
+        static Metric of(String label) {
+            for (Metric metric : values()) {
+                if (metric.label.equals(label)) return metric;
             }
-            throw new IllegalStateException("unknown measure " + word);
+            throw new IllegalStateException("unknown metric " + label);
         }
     }
 
     /**
-     * One reference figure.
+     * A reference value.
      *
-     * @param section  of the document of figures
-     * @param epidemic the epidemic it is about
-     * @param spread   the rule it is about
-     * @param measure  the kind of figure
-     * @param value    the figure
-     * @param sd       standard deviation of one run, or NaN if not given
-     * @param runs     how many runs it comes from, 0 if exact
+     * @param section its section in {@code docs/simulation/theory.md}
+     * @param epidemic the epidemic it applies to
+     * @param spread the dissemination strategy it applies to
+     * @param metric the metric
+     * @param value the reference value
+     * @param sd standard deviation of one run, or NaN if not given
+     * @param runs its sample size, or 0 if it is exact
      * @param rounding half a unit of its last printed digit
-     * @param adjusted  the value that its own rule gives for this experiment, if the figure cannot be compared directly;
-     *     else NaN
-     * @param note     why it cannot, else empty
+     * @param adjusted the value that its formula gives for this experiment if it is not directly comparable, otherwise
+     *     NaN
+     * @param note the reason for the adjustment, or empty
      */
     public record Reference(
             String section,
             Epidemic epidemic,
             Dissemination spread,
-            Metric measure,
+            Metric metric,
             double value,
             double sd,
             int runs,
             double rounding,
             double adjusted,
             String note) {
-        /** The value that ours must match. */
+        /** Returns the value that the simulation must match. */
         public double expected() {
             return Double.isNaN(adjusted) ? value : adjusted;
         }
 
-        /** Whether the figure cannot be compared directly; {@link #note} says why. */
+        /** Returns whether the value is not directly comparable; {@link #note} says why. */
         public boolean isAdjusted() {
             return !note.isEmpty();
         }
@@ -112,24 +112,24 @@ public final class Theory {
 
     private Theory() {}
 
-    /** All figures, in the order of the document. */
+    /** Returns all reference values, in document order. */
     public static List<Reference> references() {
         return REFERENCES;
     }
 
-    /** The figures about exactly this experiment. */
+    /** Returns the reference values for exactly this experiment. */
     public static List<Reference> referencesFor(Epidemic epidemic, Dissemination spread) {
         return REFERENCES.stream()
-                .filter(r -> r.epidemic.equals(epidemic) && r.spread.equals(spread))
+                .filter(reference -> reference.epidemic.equals(epidemic) && reference.spread.equals(spread))
                 .toList();
     }
 
     /**
-     * The informed share by the mean field, which ignores chance: the recurrence of synchronous rounds, or the logistic
-     * curve of Poisson clocks.
+     * Returns the informed fraction over time in the mean-field approximation: the recurrence for synchronous rounds,
+     * or the logistic curve for Poisson clocks.
      *
-     * @param points how many, the first being the start
-     * @return empty where there is no such curve
+     * @param points the number of points, including the start
+     * @return empty if there is no such curve
      */
     public static double[] curve(Epidemic epidemic, Dissemination spread, int points) {
         if (!(spread instanceof Dissemination.AntiEntropy)
@@ -138,28 +138,28 @@ public final class Theory {
         double push = epidemic.exchange().pushes() ? epidemic.link().push() : 0;
         double pull = epidemic.exchange().pulls() ? epidemic.link().pull() : 0;
         double calls = epidemic.fanout();
-        double living = (epidemic.live() - 1.0) / (epidemic.nodes() - 1.0); // chance that a call meets a live peer
+        double liveFraction = (epidemic.live() - 1.0) / (epidemic.nodes() - 1.0); // probability that a contact reaches a live peer
         double[] curve = new double[points];
-        double share = 1.0 / epidemic.live();
+        double informed = 1.0 / epidemic.live();
         for (int i = 0; i < points; i++) {
-            curve[i] = share;
+            curve[i] = informed;
             if (epidemic.clock() == Clock.POISSON) {
-                double growth = calls * (push + pull) * living;
-                share = 1 / (1 + (epidemic.live() - 1.0) * StrictMath.exp(-growth * (i + 1)));
+                double growth = calls * (push + pull) * liveFraction;
+                informed = 1 / (1 + (epidemic.live() - 1.0) * StrictMath.exp(-growth * (i + 1)));
             } else {
-                double missed = StrictMath.exp(-calls * push * share * living)
-                        * StrictMath.pow(1 - pull * share * living, calls);
-                share = 1 - (1 - share) * missed;
+                double missed = StrictMath.exp(-calls * push * informed * liveFraction)
+                        * StrictMath.pow(1 - pull * informed * liveFraction, calls);
+                informed = 1 - (1 - informed) * missed;
             }
         }
         return curve;
     }
 
     /**
-     * The rule of that name: {@code anti-entropy}, {@code infect-and-die}, {@code memberlist:4}, {@code regular:5}, or
-     * a rumor's.
+     * Parses {@code anti-entropy}, {@code infect-and-die}, {@code memberlist:4}, {@code regular:5} or a {@link
+     * StopRule} label.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if the name is unknown
      */
     static Dissemination spread(String name) {
         if (name.equals("anti-entropy")) return new Dissemination.AntiEntropy();

@@ -8,23 +8,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * A fixed set of threads that share numbered pieces of work. The result does not depend on which thread does which
- * piece.
- */
+/** A fixed thread pool that runs indexed tasks. Results must not depend on which worker runs which index. */
 public final class WorkerPool implements AutoCloseable {
-    /** One piece of work. */
+    /** A task, run once for each index. */
     public interface Task {
         void run(int worker, int index);
     }
 
     private final int threads;
-    private final ExecutorService crew;
+    private final ExecutorService executor;
 
     /** Starts the threads. */
     public WorkerPool(int threads) {
         this.threads = threads;
-        this.crew = Executors.newFixedThreadPool(
+        this.executor = Executors.newFixedThreadPool(
                 threads, task -> Thread.ofPlatform().daemon().name("epidemic").unstarted(task));
     }
 
@@ -33,23 +30,23 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Does all pieces and returns when the last is done.
+     * Runs the task for each index below {@code count} and blocks until all are done.
      *
      * @throws CancelledException if this thread is interrupted
      */
-    public void runAll(int pieces, Task piece) {
-        AtomicInteger taken = new AtomicInteger();
-        List<Future<?>> shares = new ArrayList<>();
-        for (int worker = 0; worker < Math.min(threads, pieces); worker++) {
-            int me = worker;
-            shares.add(crew.submit(() -> {
-                for (int index; (index = taken.getAndIncrement()) < pieces; ) piece.run(me, index);
+    public void runAll(int count, Task task) {
+        AtomicInteger nextIndex = new AtomicInteger();
+        List<Future<?>> futures = new ArrayList<>();
+        for (int worker = 0; worker < Math.min(threads, count); worker++) {
+            int workerIndex = worker;
+            futures.add(executor.submit(() -> {
+                for (int index; (index = nextIndex.getAndIncrement()) < count; ) task.run(workerIndex, index);
             }));
         }
         try {
-            for (Future<?> share : shares) share.get();
+            for (Future<?> future : futures) future.get();
         } catch (InterruptedException stopped) {
-            taken.set(pieces);
+            nextIndex.set(count);
             Thread.currentThread().interrupt();
             throw new CancelledException();
         } catch (ExecutionException failed) {
@@ -60,6 +57,6 @@ public final class WorkerPool implements AutoCloseable {
 
     @Override
     public void close() {
-        crew.shutdownNow();
+        executor.shutdownNow();
     }
 }

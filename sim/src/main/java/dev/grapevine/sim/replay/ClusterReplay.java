@@ -20,19 +20,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays all recordings of one cluster, and puts them on one time line: see {@link ClockAlignment}. The cluster's time
- * starts with its first node.
+ * Replays all recordings of one cluster on a common timeline (see {@link ClockAlignment}). Cluster time starts with the
+ * first node.
  */
 public final class ClusterReplay {
     /**
      * A recorded node.
      *
-     * @param state how its replay ended; {@link Replay.State#SAME} if there was no difference
-     * @param problem the difference or obstacle, in words; empty if there is none
-     * @param startNanos in the cluster's time
-     * @param endNanos in the cluster's time: its last input, or the end of the cluster if it ran until then
-     * @param uncertaintyNanos the largest error of its times against the first node's; {@link Long#MAX_VALUE} if only
-     *     the wall clock is known, since no datagram went both ways
+     * @param state how its replay ended; {@link Replay.State#SAME} if it did not diverge
+     * @param problem why the replay diverged or is incomplete; otherwise empty
+     * @param startNanos in cluster time
+     * @param endNanos in cluster time: its last input, or the end of the cluster if it ran until then
+     * @param uncertaintyNanos the maximum error of its clock offset from the first node; {@link Long#MAX_VALUE} if only
+     *     the wall clock is known because no datagrams were matched in both directions
      */
     public record Node(
             String name,
@@ -46,10 +46,10 @@ public final class ClusterReplay {
             long uncertaintyNanos) {}
 
     /**
-     * A change of a node's view of a member.
+     * A change in one node's view of a member.
      *
-     * @param observer number of the node
-     * @param status null once it has forgotten the member
+     * @param observer the index of the node
+     * @param status null if the member was reaped
      */
     public record Change(
             int observer, String member, @Nullable Status status, long atNanos, String reason) {}
@@ -57,14 +57,14 @@ public final class ClusterReplay {
     /**
      * The delivery of a rumor to a node.
      *
-     * @param from the node that sent it; null where it began, or if the sender was not recorded
+     * @param from the sender; null at the origin, or if the sender was not recorded
      */
     public record Delivery(int node, @Nullable Integer from, long atNanos, int hops) {}
 
     /** A rumor with all its deliveries. */
     public record RumorTrace(String key, String origin, int payloadBytes, List<Delivery> deliveries) {}
 
-    /** The nodes of one program are closed one after another, and each may have had no input for a while. */
+    /** Tolerance at the end: the nodes of one process close sequentially, and each may have been idle for a while. */
     private static final long CLOSING_NANOS = 250_000_000;
 
     private final List<NodeLog> logs;
@@ -83,7 +83,7 @@ public final class ClusterReplay {
         for (int i = 0; i < logs.size(); i++) {
             NodeLog log = logs.get(i);
             long last = lastInputNanos(i);
-            // Others may detect a crash in less time than a program takes to close its nodes.
+            // A crash can be detected in less time than a process takes to close its nodes.
             boolean stopped = last < endNanos - CLOSING_NANOS
                     || changes.stream()
                             .anyMatch(change -> change.status() == Status.FAILED
@@ -95,29 +95,28 @@ public final class ClusterReplay {
                     log.settings.address(),
                     log.state,
                     log.problem,
-                    at(i, 0),
+                    toClusterNanos(i, 0),
                     stopped ? last : endNanos,
-                    log.ended,
+                    log.closedCleanly,
                     alignment.uncertaintyNanos[i]));
         }
     }
 
     /**
-     * Replays all recordings below a directory.
+     * Replays all recordings under a directory.
      *
-     * @throws RecordingException if one is damaged, there is none, or they are of several clusters
+     * @throws RecordingException if there are none, one is corrupt, or they belong to different clusters
      */
     public static ClusterReplay of(Path directory, KeyFinder keys) throws IOException {
         List<Path> folders = Recording.find(directory);
-        if (folders.isEmpty()) throw new RecordingException(directory + " holds no recording");
+        if (folders.isEmpty()) throw new RecordingException(directory + " contains no recording");
         List<NodeLog> logs = new ArrayList<>();
         for (Path folder : folders) {
             NodeLog log = new NodeLog(folder, keys);
             if (!logs.isEmpty()
                     && !log.settings.cluster().equals(logs.getFirst().settings.cluster()))
                 throw new RecordingException(
-                        folder + " is of cluster " + log.settings.cluster() + ", " + logs.getFirst().folder + " of "
-                                + logs.getFirst().settings.cluster() + ": replay one at a time");
+                        folder + " belongs to cluster " + log.settings.cluster() + ", " + logs.getFirst().folder + " to " + logs.getFirst().settings.cluster() + ": replay one at a time");
             logs.add(log);
         }
         logs.sort(Comparator.comparing(NodeLog::name, ClusterReplay::compareNames)
@@ -125,7 +124,7 @@ public final class ClusterReplay {
         return new ClusterReplay(logs);
     }
 
-    /** {@code node-2} before {@code node-10}. */
+    /** Compares in natural order: {@code node-2} before {@code node-10}. */
     private static int compareNames(String a, String b) {
         int digitsA = trailingDigits(a);
         int digitsB = trailingDigits(b);
@@ -141,11 +140,11 @@ public final class ClusterReplay {
     }
 
     private long lastInputNanos(int node) {
-        return at(node, logs.get(node).endNanos);
+        return toClusterNanos(node, logs.get(node).endNanos);
     }
 
-    private long at(int node, long ownNanos) {
-        return ownNanos + alignment.offsetNanos[node];
+    private long toClusterNanos(int node, long localNanos) {
+        return localNanos + alignment.offsetNanos[node];
     }
 
     /** The cluster's name. */
@@ -163,40 +162,40 @@ public final class ClusterReplay {
         return endNanos;
     }
 
-    /** Datagrams sent by all nodes. */
+    /** Returns the number of datagrams sent by all nodes. */
     public long sent() {
         long sent = 0;
         for (NodeLog log : logs) sent += log.sent.size();
         return sent;
     }
 
-    /** How many of them were also found at their receiver. */
+    /** Returns the number of sent datagrams that also appear in the receiver's recording. */
     public long matched() {
         return alignment.matches.size();
     }
 
     /**
-     * The shortest travel time of a matched datagram by the common time, nanoseconds. It is below zero by more than the
-     * uncertainty only if clocks ran at different speeds.
+     * Returns the minimum latency of a matched datagram, in nanoseconds. It is negative by more than the uncertainty
+     * only if clocks drifted.
      */
     public long minLatencyNanos() {
-        long least = Long.MAX_VALUE;
+        long min = Long.MAX_VALUE;
         for (ClockAlignment.Match match : alignment.matches)
-            least = Math.min(least, at(match.to(), match.receivedNanos()) - at(match.from(), match.sentNanos()));
-        return alignment.matches.isEmpty() ? 0 : least;
+            min = Math.min(min, toClusterNanos(match.to(), match.receivedNanos()) - toClusterNanos(match.from(), match.sentNanos()));
+        return alignment.matches.isEmpty() ? 0 : min;
     }
 
-    /** The day of this cluster, for the simulator. */
+    /** Converts the recordings into a scenario for the simulator. */
     public RecordedScenario recordedScenario() {
         return new RecordedScenario(this, logs.getFirst().settings);
     }
 
-    /** The travel times of datagrams that waited for no paused node, by the common time, nanoseconds, ascending. */
-    long[] travelNanos() {
+    /** Returns the latencies in nanoseconds, ascending, excluding datagrams that waited for a paused receiver. */
+    long[] latenciesNanos() {
         return alignment.matches.stream()
                 .mapToLong(match -> {
-                    long sent = at(match.from(), match.sentNanos());
-                    long received = at(match.to(), match.receivedNanos());
+                    long sent = toClusterNanos(match.from(), match.sentNanos());
+                    long received = toClusterNanos(match.to(), match.receivedNanos());
                     boolean waited = pauses(match.to()).stream()
                             .anyMatch(pause -> pause[0] <= received && pause[0] + pause[1] >= sent);
                     return waited ? -1 : Math.max(0, received - sent);
@@ -206,36 +205,36 @@ public final class ClusterReplay {
                 .toArray();
     }
 
-    /** The share of datagrams between running, recorded nodes that did not arrive. */
+    /** Returns the loss rate of datagrams between running, recorded nodes. */
     double loss() {
         Map<Address, List<Integer>> byAddress = new HashMap<>(); // looked up, never iterated
         for (int i = 0; i < nodes.size(); i++)
             byAddress
-                    .computeIfAbsent(nodes.get(i).address(), none -> new ArrayList<>())
+                    .computeIfAbsent(nodes.get(i).address(), absent -> new ArrayList<>())
                     .add(i);
-        long due = 0;
+        long expected = 0;
         for (int i = 0; i < logs.size(); i++)
             for (NodeLog.Datagram datagram : logs.get(i).sent) {
-                long sent = at(i, datagram.atNanos());
+                long sent = toClusterNanos(i, datagram.atNanos());
                 if (byAddress.getOrDefault(datagram.peer(), List.of()).stream()
-                        .anyMatch(to -> at(to, 0) <= sent && sent < lastInputNanos(to))) due++;
+                        .anyMatch(to -> toClusterNanos(to, 0) <= sent && sent < lastInputNanos(to))) expected++;
             }
-        return due == 0 ? 0 : Math.max(0, 1 - (double) matched() / due);
+        return expected == 0 ? 0 : Math.max(0, 1 - (double) matched() / expected);
     }
 
-    /** Begin, in the cluster's time, and length of each pause of a node. */
+    /** Returns the start, in cluster time, and the length of each pause of a node. */
     List<long[]> pauses(int node) {
         return logs.get(node).pauses.stream()
-                .map(pause -> new long[] {at(node, pause[0]), pause[1]})
+                .map(pause -> new long[] {toClusterNanos(node, pause[0]), pause[1]})
                 .toList();
     }
 
-    /** Whether a node was told to leave; otherwise the others had to detect its end. */
+    /** Returns whether a node left gracefully. */
     boolean left(int node) {
         return logs.get(node).left;
     }
 
-    /** Bytes that all nodes sent, headers included. */
+    /** Returns the bytes sent by all nodes, including headers. */
     long bytesSent() {
         return logs.stream().mapToLong(log -> log.bytesSent).sum();
     }
@@ -245,15 +244,15 @@ public final class ClusterReplay {
         List<Change> changes = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
             String self = logs.get(i).name();
-            changes.add(new Change(i, self, Status.ALIVE, at(i, 0), "it started"));
+            changes.add(new Change(i, self, Status.ALIVE, toClusterNanos(i, 0), "it started"));
             for (NodeLog.Published published : logs.get(i).published)
                 if (published.event() instanceof MemberChanged change) {
-                    boolean gone = change.kind() == Kind.REAPED;
+                    boolean reaped = change.kind() == Kind.REAPED;
                     changes.add(new Change(
                             i,
                             change.member().name(),
-                            gone ? null : change.member().status(),
-                            at(i, published.atNanos()),
+                            reaped ? null : change.member().status(),
+                            toClusterNanos(i, published.atNanos()),
                             change.evidence().reason()));
                 }
         }
@@ -265,31 +264,31 @@ public final class ClusterReplay {
     public List<RumorTrace> rumorTraces() {
         Map<Address, Integer> byAddress = new HashMap<>();
         for (int i = 0; i < nodes.size(); i++) byAddress.put(nodes.get(i).address(), i);
-        Map<List<Object>, RumorTrace> routes = new LinkedHashMap<>();
+        Map<List<Object>, RumorTrace> traces = new LinkedHashMap<>();
         for (int i = 0; i < logs.size(); i++)
             for (NodeLog.Published published : logs.get(i).published)
                 if (published.event() instanceof Rumor rumor) {
                     List<Object> value = List.of(rumor.origin(), rumor.id(), java.nio.ByteBuffer.wrap(rumor.payload()));
                     Integer from = rumor.hops() == 0 ? null : byAddress.get(rumor.from());
-                    routes.computeIfAbsent(
+                    traces.computeIfAbsent(
                                     value,
-                                    none -> new RumorTrace(
+                                    absent -> new RumorTrace(
                                             rumor.id(), rumor.origin(), rumor.payload().length, new ArrayList<>()))
                             .deliveries()
-                            .add(new Delivery(i, from, at(i, published.atNanos()), rumor.hops()));
+                            .add(new Delivery(i, from, toClusterNanos(i, published.atNanos()), rumor.hops()));
                 }
-        List<RumorTrace> ordered = new ArrayList<>(routes.values());
-        for (RumorTrace route : ordered)
-            route.deliveries().sort(Comparator.comparingLong(Delivery::atNanos).thenComparingInt(Delivery::hops));
+        List<RumorTrace> ordered = new ArrayList<>(traces.values());
+        for (RumorTrace trace : ordered)
+            trace.deliveries().sort(Comparator.comparingLong(Delivery::atNanos).thenComparingInt(Delivery::hops));
         ordered.sort(
-                Comparator.comparingLong(route -> route.deliveries().getFirst().atNanos()));
+                Comparator.comparingLong(trace -> trace.deliveries().getFirst().atNanos()));
         return ordered;
     }
 
     /**
-     * Every node's view of the members at a time of the cluster.
+     * Returns each node's membership view at a cluster time.
      *
-     * @return for each node its members by name; null if the node had not started or had stopped
+     * @return per node, its members by name; null if the node was not running
      */
     public List<@Nullable Map<String, Member>> membersAt(long atNanos) throws IOException {
         List<@Nullable Map<String, Member>> views = new ArrayList<>();

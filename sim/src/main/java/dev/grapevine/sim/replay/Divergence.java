@@ -1,13 +1,13 @@
 package dev.grapevine.sim.replay;
 
 /**
- * The first difference between a replay and its recording. The cause is a defect of the machine (it read something that
- * is no input) or of the recorder, or the code or the recording has changed.
+ * The first point at which a replay differs from its recording. Either the machine is nondeterministic, the recorder
+ * has a bug, or the code or the recording has changed.
  *
- * @param input number of the input, from 0
- * @param atNanos the machine's time, nanoseconds since it started
- * @param location in the recording: file and byte
- * @param inputDescription the input, in words
- * @param detail the difference, in words
+ * @param input the zero-based index of the input
+ * @param atNanos the machine's time, in nanoseconds since it started
+ * @param location file and byte offset in the recording
+ * @param inputDescription a description of the input
+ * @param detail a description of the difference
  */
 public record Divergence(long input, long atNanos, String location, String inputDescription, String detail) {}

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The replay of one node from start to end: what it sent, received and published, by its own time. */
+/** The result of replaying one node: what it sent, received and published, timed by its own clock. */
 final class NodeLog {
     /** A datagram that was sent to {@code peer} or received from it. */
     record Datagram(long hash, Address peer, long atNanos, int sizeBytes) {}
@@ -40,17 +40,17 @@ final class NodeLog {
     final List<Datagram> sent = new ArrayList<>();
     final List<Datagram> received = new ArrayList<>();
     final List<Published> published = new ArrayList<>();
-    /** Begin and length of each pause of the machine. */
+    /** Start and length of each pause of the machine. */
     final List<long[]> pauses = new ArrayList<>();
-    /** Whether it was told to leave the cluster. */
+    /** Whether the node left gracefully. */
     boolean left;
-    /** With the headers of IP, UDP and TCP. */
+    /** Including IP, UDP and TCP headers. */
     long bytesSent;
 
     final Replay.State state;
     final String problem;
     final long endNanos;
-    final boolean ended;
+    final boolean closedCleanly;
     private final boolean replayed;
     private final KeyFinder keys;
 
@@ -80,17 +80,17 @@ final class NodeLog {
             }
         }
         state = replay.state();
-        endNanos = replayed ? replay.nowNanos() : read(recording);
-        ended = recording.closedCleanly();
-        Divergence difference = replay.divergence();
-        String obstacle = replay.incompleteReason();
-        problem = difference != null
-                ? "differs at input " + difference.input() + ": " + difference.detail()
-                : obstacle == null ? "" : obstacle;
+        endNanos = replayed ? replay.nowNanos() : readEvents(recording);
+        closedCleanly = recording.closedCleanly();
+        Divergence divergence = replay.divergence();
+        String incompleteReason = replay.incompleteReason();
+        problem = divergence != null
+                ? "differs at input " + divergence.input() + ": " + divergence.detail()
+                : incompleteReason == null ? "" : incompleteReason;
     }
 
     /** Reads the events in a recording that cannot be replayed. Returns the time of its last input. */
-    private long read(Recording recording) throws IOException {
+    private long readEvents(Recording recording) throws IOException {
         long last = 0;
         for (Entry.Handled next; (next = recording.next()) != null; last = next.nowNanos())
             for (MembershipEvent event : recording.membershipEvents())
@@ -99,7 +99,7 @@ final class NodeLog {
     }
 
     /**
-     * The node's view of the members at one of its own times: from its replayed machine, or from the recorded events.
+     * Returns the node's membership view at a local time, from the replayed machine or else from the recorded events.
      */
     Map<String, Member> membersAt(long atNanos) throws IOException {
         Map<String, Member> members = new TreeMap<>();
@@ -110,12 +110,12 @@ final class NodeLog {
             for (Member member : machine.membership().members()) members.put(member.name(), member);
             return members;
         }
-        // A node records no events about itself, so it starts with its first state.
+        // A node records no events about itself, so start from its initial state.
         members.put(
                 name(),
                 new Member(name(), settings.generation(), 0, Status.ALIVE, settings.address(), Tags.NONE, 1, 1));
-        for (Published each : published)
-            if (each.atNanos <= atNanos && each.event instanceof MemberChanged change) {
+        for (Published entry : published)
+            if (entry.atNanos <= atNanos && entry.event instanceof MemberChanged change) {
                 if (change.kind() == MembershipEvent.Kind.REAPED)
                     members.remove(change.member().name());
                 else members.put(change.member().name(), change.member());

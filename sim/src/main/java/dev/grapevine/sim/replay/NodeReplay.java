@@ -14,15 +14,15 @@ public final class NodeReplay {
     private NodeReplay() {}
 
     /**
-     * The machine as it was when the recording began.
+     * Creates the machine in the state it had when the recording began.
      *
-     * @throws RecordingException if the recording is of another kind of machine, or of another version of this one
-     * @throws MissingKeyException if a key of the node is missing
+     * @throws RecordingException if the recording is of another machine type or version
+     * @throws MissingKeyException if one of the node's encryption keys is missing
      */
     public static NodeMachine machine(Entry.Header header, KeyFinder keys) {
         if (!header.machine().equals(NodeMachine.KIND))
             throw new RecordingException(
-                    "this is a recording of a machine called " + header.machine() + ", which this program cannot make");
+                    "unsupported machine type in recording: " + header.machine());
         NodeSettings settings = settings(header, keys);
         return new NodeMachine(settings, Rng.generator(header.seed()));
     }

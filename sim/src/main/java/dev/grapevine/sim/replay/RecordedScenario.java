@@ -17,65 +17,66 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened to a recorded cluster: as a scenario, which the simulator can repeat with other settings or more nodes,
- * and in the measures of a simulation. Faults hit as many nodes as in reality, but not the same ones.
+ * Derives a scenario from the recordings of a cluster, so that the simulator can rerun it with other settings or more
+ * nodes, and computes the simulator's metrics from the recordings. Faults hit as many nodes as they really did, but not
+ * the same ones.
  */
 public final class RecordedScenario {
     private static final long SECOND = 1_000_000_000L;
-    /** The simulation goes on after a crash, so that all nodes can learn of it. */
+    /** How long the simulation continues after a crash, so that all nodes can detect it. */
     private static final long DETECTION_NANOS = 10 * SECOND;
-    /** Nodes that start so soon after the first one belong to the start of the cluster. */
+    /** Nodes that start within this time of the first are initial members, not later joins. */
     private static final long START_NANOS = 10 * SECOND;
 
     private final ClusterReplay replay;
     private final NodeSettings settings;
     private final long endNanos;
-    private final Map<String, List<Integer>> lives = new LinkedHashMap<>(); // of each name, in order
+    private final Map<String, List<Integer>> runsByName = new LinkedHashMap<>(); // process runs per node name, in order
 
     RecordedScenario(ClusterReplay replay, NodeSettings settings) {
         this.replay = replay;
         this.settings = settings;
         endNanos = replay.endNanos();
         for (int i = 0; i < replay.nodes().size(); i++)
-            lives.computeIfAbsent(replay.nodes().get(i).name(), none -> new ArrayList<>())
+            runsByName.computeIfAbsent(replay.nodes().get(i).name(), absent -> new ArrayList<>())
                     .add(i);
     }
 
-    /** How many nodes there were, restarts not counted. */
+    /** Returns the number of nodes, not counting restarts. */
     public int nodes() {
-        return lives.size();
+        return runsByName.size();
     }
 
-    /** The day as a scenario with {@code times} as many nodes, of which each fault hits {@code times} as many. */
-    public String scenario(double times) {
+    /** Returns the scenario text, with the number of nodes and of hosts per fault multiplied by {@code scale}. */
+    public String scenario(double scale) {
         List<String> faults = new ArrayList<>();
-        int first = 0;
+        int initialNodes = 0;
         long lastStart = 0;
         long end = endNanos;
-        for (List<Integer> starts : lives.values()) {
+        for (List<Integer> starts : runsByName.values()) {
             long start = replay.nodes().get(starts.getFirst()).startNanos();
             if (start <= START_NANOS) {
-                first++;
+                initialNodes++;
                 lastStart = Math.max(lastStart, start);
-            } else faults.add(fault("join", start, 0, times));
+            } else faults.add(fault("join", start, 0, scale));
             for (int i = 0; i < starts.size(); i++) {
-                ClusterReplay.Node life = replay.nodes().get(starts.get(i));
-                long back = i + 1 < starts.size()
+                ClusterReplay.Node run = replay.nodes().get(starts.get(i));
+                long restartNanos = i + 1 < starts.size()
                         ? replay.nodes().get(starts.get(i + 1)).startNanos()
                         : 0;
-                if (back > 0) faults.add(fault("crash", life.endNanos(), Math.max(1, back - life.endNanos()), times));
-                else if (ended(life)) {
+                if (restartNanos > 0) faults.add(fault("crash", run.endNanos(), Math.max(1, restartNanos - run.endNanos()), scale));
+                else if (stoppedEarly(run)) {
                     boolean left = replay.left(starts.get(i));
-                    faults.add(fault(left ? "leave" : "crash", life.endNanos(), 0, times));
-                    if (!left) end = Math.max(end, life.endNanos() + DETECTION_NANOS);
+                    faults.add(fault(left ? "leave" : "crash", run.endNanos(), 0, scale));
+                    if (!left) end = Math.max(end, run.endNanos() + DETECTION_NANOS);
                 }
             }
         }
-        faults.addAll(pauses(times));
-        long[] travel = replay.travelNanos();
-        double median = travel.length == 0 ? 0 : travel[Quantile.index(travel.length, 0.5)];
+        faults.addAll(pauses(scale));
+        long[] latencies = replay.latenciesNanos();
+        double median = latencies.length == 0 ? 0 : latencies[Quantile.index(latencies.length, 0.5)];
         double high =
-                travel.length == 0 ? 0 : travel[Quantile.index(travel.length, 0.84)]; // one sigma above the median
+                latencies.length == 0 ? 0 : latencies[Quantile.index(latencies.length, 0.84)]; // one sigma above the median
         return String.format(
                 Locale.ROOT,
                 """
@@ -92,7 +93,7 @@ public final class RecordedScenario {
                 ]
                 """,
                 replay.cluster().replaceAll("[^\\w.-]", ""),
-                Math.max(1, Math.round(first * times)),
+                Math.max(1, Math.round(initialNodes * scale)),
                 lastStart,
                 Math.max(end, lastStart + 1),
                 settings.keys() == null ? 0 : 1,
@@ -107,40 +108,40 @@ public final class RecordedScenario {
                 String.join("\n  ", faults));
     }
 
-    /** One fault for all pauses that overlap: nodes on one machine pause together. */
-    private List<String> pauses(double times) {
-        List<long[]> all = new ArrayList<>();
-        for (int i = 0; i < replay.nodes().size(); i++) all.addAll(replay.pauses(i));
-        all.sort(Comparator.comparingLong(pause -> pause[0]));
+    /** Merges overlapping pauses into one fault, since nodes on the same host pause together. */
+    private List<String> pauses(double scale) {
+        List<long[]> pauses = new ArrayList<>();
+        for (int i = 0; i < replay.nodes().size(); i++) pauses.addAll(replay.pauses(i));
+        pauses.sort(Comparator.comparingLong(pause -> pause[0]));
         List<String> faults = new ArrayList<>();
-        for (int i = 0, next; i < all.size(); i = next) {
-            long end = all.get(i)[0] + all.get(i)[1];
+        for (int i = 0, next; i < pauses.size(); i = next) {
+            long end = pauses.get(i)[0] + pauses.get(i)[1];
             long sum = 0;
-            for (next = i; next < all.size() && all.get(next)[0] < end; next++) sum += all.get(next)[1];
+            for (next = i; next < pauses.size() && pauses.get(next)[0] < end; next++) sum += pauses.get(next)[1];
             int hosts = Math.min(nodes(), next - i);
-            faults.add(fault("pause", all.get(i)[0], sum / (next - i), hosts * times));
+            faults.add(fault("pause", pauses.get(i)[0], sum / (next - i), hosts * scale));
         }
         return faults;
     }
 
-    private boolean ended(ClusterReplay.Node life) {
-        return life.endNanos() < endNanos;
+    private boolean stoppedEarly(ClusterReplay.Node run) {
+        return run.endNanos() < endNanos;
     }
 
-    private static String fault(String kind, long atNanos, long forNanos, double times) {
-        String lasts = forNanos == 0 ? "" : ", for = " + forNanos + "ns";
-        return "{ kind = " + kind + ", at = " + Math.max(0, atNanos) + "ns, hosts = " + Math.max(1, Math.round(times))
-                + lasts + " }";
+    private static String fault(String kind, long atNanos, long forNanos, double scale) {
+        String duration = forNanos == 0 ? "" : ", for = " + forNanos + "ns";
+        return "{ kind = " + kind + ", at = " + Math.max(0, atNanos) + "ns, hosts = " + Math.max(1, Math.round(scale))
+                + duration + " }";
     }
 
     private String membership() {
-        List<String> all = new ArrayList<>();
-        for (RecordComponent part : MembershipSettings.class.getRecordComponents()) {
-            if (part.getType() == boolean.class) continue;
-            String key = part.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+        List<String> entries = new ArrayList<>();
+        for (RecordComponent component : MembershipSettings.class.getRecordComponents()) {
+            if (component.getType() == boolean.class) continue;
+            String key = component.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
             try {
-                Object value = part.getAccessor().invoke(settings.membership());
-                all.add(
+                Object value = component.getAccessor().invoke(settings.membership());
+                entries.add(
                         key.endsWith("-nanos")
                                 ? key.replace("-nanos", "") + " = " + value + "ns"
                                 : key + " = " + value);
@@ -148,46 +149,43 @@ public final class RecordedScenario {
                 throw new IllegalStateException("a public record cannot be read", impossible);
             }
         }
-        return String.join(", ", all);
+        return String.join(", ", entries);
     }
 
-    /**
-     * What the simulator would have measured, by the names of its metrics: null for what never happened. Only the nodes
-     * that were recorded count.
-     */
+    /** Returns the simulator's metrics for the recorded nodes, by name. A value is null if the event never occurred. */
     public Map<String, @Nullable Double> measured() {
         Map<Integer, Long> crashes = new TreeMap<>();
-        for (List<Integer> starts : lives.values()) {
+        for (List<Integer> starts : runsByName.values()) {
             int last = starts.getLast();
-            ClusterReplay.Node life = replay.nodes().get(last);
-            if (ended(life) && !replay.left(last)) crashes.put(last, life.endNanos());
+            ClusterReplay.Node run = replay.nodes().get(last);
+            if (stoppedEarly(run) && !replay.left(last)) crashes.put(last, run.endNanos());
         }
         double slowest = -1;
-        Set<String> mistakes = new HashSet<>(); // only counted
-        Map<String, Set<Integer>> found = new TreeMap<>();
+        Set<String> falsePositives = new HashSet<>(); // only counted
+        Map<String, Set<Integer>> detectedBy = new TreeMap<>();
         for (ClusterReplay.Change change : replay.changes()) {
-            List<Integer> starts = lives.get(change.member());
+            List<Integer> starts = runsByName.get(change.member());
             if (change.status() != Status.FAILED || starts == null) continue;
-            boolean lives = starts.stream()
+            boolean wasRunning = starts.stream()
                     .map(replay.nodes()::get)
-                    .anyMatch(life -> life.startNanos() <= change.atNanos() && change.atNanos() <= life.endNanos());
-            if (lives) mistakes.add(change.member());
+                    .anyMatch(run -> run.startNanos() <= change.atNanos() && change.atNanos() <= run.endNanos());
+            if (wasRunning) falsePositives.add(change.member());
             Long crashed = crashes.get(starts.getLast());
             if (crashed == null || change.atNanos() < crashed) continue;
-            if (found.computeIfAbsent(change.member(), none -> new HashSet<>()).add(change.observer()))
+            if (detectedBy.computeIfAbsent(change.member(), absent -> new HashSet<>()).add(change.observer()))
                 slowest = Math.max(slowest, (change.atNanos() - crashed) / 1e9);
         }
-        long left = replay.nodes().stream().filter(life -> !ended(life)).count();
-        boolean all = crashes.keySet().stream()
-                .map(i -> found.getOrDefault(replay.nodes().get(i).name(), Set.of()))
-                .allMatch(observers -> observers.size() >= left);
+        long survivors = replay.nodes().stream().filter(run -> !stoppedEarly(run)).count();
+        boolean allDetected = crashes.keySet().stream()
+                .map(i -> detectedBy.getOrDefault(replay.nodes().get(i).name(), Set.of()))
+                .allMatch(observers -> observers.size() >= survivors);
         double seconds = replay.nodes().stream()
-                .mapToDouble(life -> (life.endNanos() - life.startNanos()) / 1e9)
+                .mapToDouble(run -> (run.endNanos() - run.startNanos()) / 1e9)
                 .sum();
         Map<String, @Nullable Double> measured = new LinkedHashMap<>();
-        measured.put("detectionAllSeconds.max", crashes.isEmpty() || !all ? null : slowest);
+        measured.put("detectionAllSeconds.max", crashes.isEmpty() || !allDetected ? null : slowest);
         measured.put("bytesPerNodePerSecond.mean", seconds == 0 ? null : replay.bytesSent() / seconds);
-        measured.put("liveMembersFailed", (double) mistakes.size());
+        measured.put("liveMembersFailed", (double) falsePositives.size());
         return measured;
     }
 }

@@ -17,12 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recording of one run of a node: a folder of segments. It reads one segment at a time, so that a long recording
- * needs little memory. Not thread-safe.
+ * Reads the recording of one process run: a directory of segment files. Only one segment is in memory at a time. Not
+ * thread-safe.
  */
 public final class Recording {
     private static final String SUFFIX = ".gvr";
-    private static final long MOST_SEGMENT_BYTES = 256 << 20;
+    private static final long MAX_SEGMENT_BYTES = 256 << 20;
 
     private final Path folder;
     private final List<Path> segments;
@@ -33,7 +33,7 @@ public final class Recording {
     private String segmentName = "";
     private long nextInputIndex;
     private long missingInputs;
-    private int startsAt;
+    private int recordOffset;
     private int tornBytes;
     private boolean closedCleanly;
 
@@ -50,23 +50,23 @@ public final class Recording {
     /**
      * Opens a recording.
      *
-     * @param path its folder, one of the segments in it, or a directory that holds only this recording
-     * @throws RecordingException if it is damaged or no recording
+     * @param path its directory, one of its segments, or a parent directory that contains only this recording
+     * @throws RecordingException if it is corrupt or not a recording
      */
     public static Recording open(Path path, KeyFinder keys) throws IOException {
         if (!Files.exists(path)) throw new RecordingException(path + " does not exist");
         Path folder = Files.isDirectory(path) ? path : path.toAbsolutePath().getParent();
-        if (folder == null) throw new RecordingException(path + " is no recording");
+        if (folder == null) throw new RecordingException(path + " is not a recording");
         List<Path> segments = segments(folder);
         if (!Files.isDirectory(path) && !path.toString().endsWith(SUFFIX))
-            throw new RecordingException(path + " is no recording: it does not end in " + SUFFIX);
+            throw new RecordingException(path + " is not a recording: it does not end in " + SUFFIX);
         if (segments.isEmpty()) {
-            List<Path> below = find(folder);
-            if (below.size() == 1) return open(below.getFirst(), keys);
+            List<Path> recordings = find(folder);
+            if (recordings.size() == 1) return open(recordings.getFirst(), keys);
             throw new RecordingException(
-                    below.isEmpty()
-                            ? folder + " holds no recording (no file ends in " + SUFFIX + ")"
-                            : folder + " holds " + below.size() + " recordings: name one, such as " + below.getFirst());
+                    recordings.isEmpty()
+                            ? folder + " contains no recording (no file ends in " + SUFFIX + ")"
+                            : folder + " contains " + recordings.size() + " recordings: name one, such as " + recordings.getFirst());
         }
         Recording recording = new Recording(folder, segments, keys);
         if (recording.canBeReplayed()) return recording;
@@ -78,14 +78,15 @@ public final class Recording {
     }
 
     /**
-     * The folders below {@code directory} that hold a recording, or the directory itself, in the order of their names.
+     * Returns the subdirectories of {@code directory}, and the directory itself, that contain a recording, sorted by
+     * name.
      */
     public static List<Path> find(Path directory) throws IOException {
         List<Path> found = new ArrayList<>();
-        if (!Files.isDirectory(directory)) throw new RecordingException(directory + " is no directory");
+        if (!Files.isDirectory(directory)) throw new RecordingException(directory + " is not a directory");
         if (!segments(directory).isEmpty()) found.add(directory);
         try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory, Files::isDirectory)) {
-            for (Path each : folders) if (!segments(each).isEmpty()) found.add(each);
+            for (Path path : folders) if (!segments(path).isEmpty()) found.add(path);
         }
         Collections.sort(found);
         return found;
@@ -94,7 +95,7 @@ public final class Recording {
     private static List<Path> segments(Path folder) throws IOException {
         List<Path> found = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*" + SUFFIX)) {
-            for (Path each : files) found.add(each);
+            for (Path path : files) found.add(path);
         }
         Collections.sort(found);
         return found;
@@ -105,17 +106,19 @@ public final class Recording {
         return folder;
     }
 
-    /** The first header that still exists. */
+    /** Returns the header of the oldest remaining segment. */
     public Entry.Header header() {
         return header;
     }
 
-    /** The given keys. If nothing can be replayed, placeholders stand for missing ones. */
+    /**
+     * Returns the encryption keys. If the recording cannot be replayed, missing keys are replaced with placeholders.
+     */
     public KeyFinder keys() {
         return keys;
     }
 
-    /** Whether the recording has its beginning. Without it it can only be read. */
+    /** Returns whether the recording can be replayed. If its beginning was overwritten, it can only be read. */
     public boolean canBeReplayed() {
         return hasBeginning();
     }
@@ -126,9 +129,9 @@ public final class Recording {
     }
 
     /**
-     * The next input; null at the end.
+     * Returns the next input, or null at the end.
      *
-     * @throws RecordingException if a byte was changed; the message names the file and the place in it
+     * @throws RecordingException if the data is corrupt; the message names the file and offset
      */
     public Entry.@Nullable Handled next() throws IOException {
         while (true) {
@@ -147,48 +150,47 @@ public final class Recording {
                 }
                 case Entry.End(long inputs) -> {
                     if (inputs != nextInputIndex)
-                        throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, and "
-                                + nextInputIndex + " are here");
+                        throw new RecordingException(segmentName + ": " + inputs + " inputs were recorded, but only " + nextInputIndex + " were read");
                     closedCleanly = true;
                 }
-                case Entry.Header again -> throw new RecordingException(segmentName + ": a header within a segment");
+                case Entry.Header unexpected -> throw new RecordingException(segmentName + ": a header within a segment");
             }
         }
     }
 
-    /** The member changes that the machine published at the last input of {@link #next}, with their evidence. */
+    /** Returns the membership events, with their evidence, that the current input caused. */
     public List<MembershipEvent> membershipEvents() {
         return decoder == null ? List.of() : decoder.membershipEvents();
     }
 
-    /** The number of the last input of {@link #next}, from 0 at the start of the node. */
+    /** Returns the zero-based index of the current input, counted from the start of the node. */
     public long inputIndex() {
         return nextInputIndex - 1;
     }
 
-    /** Where the record of the last input of {@link #next} starts: file and byte. */
+    /** Returns the file and byte offset of the current input's record. */
     public String location() {
-        return segmentName + ", byte " + startsAt;
+        return segmentName + ", byte " + recordOffset;
     }
 
-    /** Inputs missing before the last input of {@link #next}, without those before the recording's beginning. */
+    /** Returns the number of inputs lost in gaps so far, excluding any before the oldest segment. */
     public long missingInputs() {
         return missingInputs;
     }
 
-    /** Bytes of half a record at the end of the last file: the process ended while writing it. */
+    /** Returns the length of a torn record at the end of the last segment, left by a crash during a write. */
     public int tornBytes() {
         return tornBytes;
     }
 
-    /** Whether the node was stopped in order; false before the end is reached. */
+    /** Returns whether the node shut down cleanly; false until the end has been read. */
     public boolean closedCleanly() {
         return closedCleanly;
     }
 
     private @Nullable Entry entry() throws IOException {
         while (decoder != null) {
-            startsAt = decoder.offset();
+            recordOffset = decoder.offset();
             Entry entry = decoder.next();
             if (entry != null) return entry;
             boolean last = nextSegment == segments.size();
@@ -198,15 +200,14 @@ public final class Recording {
             tornBytes = decoder.tornBytes();
             if (last) return null;
             Entry.Header next = openNext();
-            if (next == null) { // a segment that broke off at its start
+            if (next == null) { // the last segment is truncated in its header
                 tornBytes = decoder == null ? 0 : decoder.tornBytes();
                 return null;
             }
             if (next.recording() != header.recording())
                 throw new RecordingException(segmentName + " belongs to another recording");
             if (next.firstInput() != nextInputIndex)
-                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", and "
-                        + nextInputIndex + " should follow: a file is missing");
+                throw new RecordingException(segmentName + " begins with input " + next.firstInput() + ", expected " + nextInputIndex + ": a segment is missing");
         }
         return null;
     }
@@ -215,7 +216,7 @@ public final class Recording {
         Path file = segments.get(nextSegment++);
         segmentName = folder.getFileName() + "/" + file.getFileName();
         long size = Files.size(file);
-        if (size > MOST_SEGMENT_BYTES)
+        if (size > MAX_SEGMENT_BYTES)
             throw new RecordingException(segmentName + " is too large for a segment: " + size + " bytes");
         EntryDecoder opened = new EntryDecoder(ByteBuffer.wrap(Files.readAllBytes(file)), segmentName, keys);
         decoder = opened;
@@ -224,7 +225,7 @@ public final class Recording {
             if (nextSegment == segments.size()) return null;
             throw new RecordingException(segmentName + " is damaged: it ends within its first record");
         }
-        if (first instanceof Entry.Header found) return found;
+        if (first instanceof Entry.Header segmentHeader) return segmentHeader;
         throw new RecordingException(segmentName + " does not begin with a header");
     }
 }

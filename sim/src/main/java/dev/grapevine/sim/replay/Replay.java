@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives recorded inputs to a machine, in their order and at the machine's times. Compares the hash of every effect, and
- * the next deadline, with the recorded ones. Stops at the first difference. Not thread-safe.
+ * Feeds recorded inputs to a machine with their original order and timestamps, and compares each effect's hash and the
+ * next deadline with the recording. Stops at the first divergence. Not thread-safe.
  */
 public final class Replay {
     /** The state of a replay. */
@@ -26,7 +26,7 @@ public final class Replay {
         RUNNING,
         /** Every recorded input was replayed, and every effect was the same. */
         SAME,
-        /** The machine did something different: see {@link #divergence}. */
+        /** The machine diverged: see {@link #divergence}. */
         DIFFERENT,
         /** The recording has a gap here, or a command that could not be recorded: see {@link #incompleteReason}. */
         INCOMPLETE
@@ -57,7 +57,7 @@ public final class Replay {
         else advance();
     }
 
-    /** The machine. Read it, but never call {@code handle}. */
+    /** Returns the machine. Callers may inspect it but must not call {@code handle}. */
     public Machine machine() {
         return machine;
     }
@@ -67,7 +67,7 @@ public final class Replay {
         return state;
     }
 
-    /** The first difference; null while there is none. */
+    /** Returns the first divergence, or null. */
     public @Nullable Divergence divergence() {
         return divergence;
     }
@@ -99,29 +99,29 @@ public final class Replay {
      */
     public @Nullable Input step() throws IOException {
         effects.clear();
-        Entry.Handled now = next;
-        if (now == null || state != State.RUNNING) return null;
-        if (now.input() instanceof Input.CommandReceived(long id, Command command)
-                && command instanceof Unrecordable(String type, String why)) {
-            stop("input " + inputs + " was a command that has no form as bytes, " + type + ": " + why);
+        Entry.Handled current = next;
+        if (current == null || state != State.RUNNING) return null;
+        if (current.input() instanceof Input.CommandReceived(long id, Command command)
+                && command instanceof Unrecordable(String type, String reason)) {
+            stop("input " + inputs + " was a command that cannot be serialized, " + type + ": " + reason);
             return null;
         }
-        last = now;
+        last = current;
         RuntimeException thrown = null;
         try {
-            machine.handle(now.input(), now.nowNanos(), effects);
-        } catch (RuntimeException fault) {
-            thrown = fault;
+            machine.handle(current.input(), current.nowNanos(), effects);
+        } catch (RuntimeException exception) {
+            thrown = exception;
         }
-        rewind(now.input());
-        compare(now, thrown);
+        rewind(current.input());
+        compare(current, thrown);
         if (thrown != null) effects.clear();
         inputs++;
         if (state == State.RUNNING) advance();
-        return now.input();
+        return current.input();
     }
 
-    /** Replays every input up to this time of the machine, included; false once nothing is left. */
+    /** Replays all inputs up to and including the given machine time. Returns false once the replay has ended. */
     public boolean runUntil(long nowNanos) throws IOException {
         while (nextNanos() <= nowNanos) step();
         return state == State.RUNNING;
@@ -140,12 +140,12 @@ public final class Replay {
                     + " on are missing");
     }
 
-    private void stop(String why) {
+    private void stop(String reason) {
         state = State.INCOMPLETE;
-        incompleteReason = why;
+        incompleteReason = reason;
     }
 
-    // The machine has read its buffer, and callers want to read it too.
+    // Rewinds the buffer that the machine consumed, so that callers can read it.
     private static void rewind(Input input) {
         switch (input) {
             case Input.Datagram(Address from, ByteBuffer packet) -> packet.rewind();
@@ -154,32 +154,32 @@ public final class Replay {
         }
     }
 
-    private void compare(Entry.Handled now, @Nullable RuntimeException thrown) {
-        InputResult then = now.result();
-        String what = differs(then, thrown);
-        if (what == null && then.nextDeadlineNanos() != machine.nextDeadlineNanos())
-            what = "the next deadline is " + seconds(machine.nextDeadlineNanos()) + ", recorded was "
-                    + seconds(then.nextDeadlineNanos());
-        if (what == null) return;
+    private void compare(Entry.Handled current, @Nullable RuntimeException thrown) {
+        InputResult recorded = current.result();
+        String detail = findMismatch(recorded, thrown);
+        if (detail == null && recorded.nextDeadlineNanos() != machine.nextDeadlineNanos())
+            detail = "the next deadline is " + seconds(machine.nextDeadlineNanos()) + ", recorded: "
+                    + seconds(recorded.nextDeadlineNanos());
+        if (detail == null) return;
         state = State.DIFFERENT;
-        divergence = new Divergence(inputs, now.nowNanos(), recording.location(), describe(now.input()), what);
+        divergence = new Divergence(inputs, current.nowNanos(), recording.location(), describe(current.input()), detail);
     }
 
-    private @Nullable String differs(InputResult then, @Nullable RuntimeException thrown) {
-        if (thrown != null || then.thrown() != null) {
-            String now = thrown == null ? null : thrown.getClass().getName();
-            if (now != null && now.equals(then.thrown())) return null;
-            return (now == null ? "it threw nothing" : "it threw " + thrown) + ", recorded was "
-                    + (then.thrown() == null ? "nothing thrown" : then.thrown());
+    private @Nullable String findMismatch(InputResult recorded, @Nullable RuntimeException thrown) {
+        if (thrown != null || recorded.thrown() != null) {
+            String thrownType = thrown == null ? null : thrown.getClass().getName();
+            if (thrownType != null && thrownType.equals(recorded.thrown())) return null;
+            return (thrownType == null ? "it threw nothing" : "it threw " + thrown) + ", recorded: "
+                    + (recorded.thrown() == null ? "nothing thrown" : recorded.thrown());
         }
         List<Effect> list = effects.list();
-        int both = Math.min(list.size(), then.effects().length);
-        for (int i = 0; i < both; i++)
-            if (hash.of(list.get(i)) != then.effects()[i])
-                return "effect " + (i + 1) + " of " + list.size() + " is another one: " + describe(list.get(i));
-        if (list.size() != both)
-            return "one effect too many: " + describe(list.get(both)) + ", the " + (both + 1) + ".";
-        if (then.effects().length != both) return "only " + both + " effects, recorded were " + then.effects().length;
+        int common = Math.min(list.size(), recorded.effects().length);
+        for (int i = 0; i < common; i++)
+            if (hash.of(list.get(i)) != recorded.effects()[i])
+                return "effect " + (i + 1) + " of " + list.size() + " differs: " + describe(list.get(i));
+        if (list.size() != common)
+            return "unexpected effect " + (common + 1) + ": " + describe(list.get(common));
+        if (recorded.effects().length != common) return "only " + common + " effects, recorded: " + recorded.effects().length;
         return null;
     }
 
@@ -187,12 +187,12 @@ public final class Replay {
         return nanos == Long.MAX_VALUE ? "never" : String.format(java.util.Locale.ROOT, "%.9f s", nanos / 1e9);
     }
 
-    /** An input in a few words. */
+    /** Returns a short description of an input. */
     public static String describe(Input input) {
         return switch (input) {
             case Input.Datagram(var from, var packet) -> packet.remaining() + " bytes from " + from;
             case Input.StreamAccepted(long stream, var from) -> "stream " + stream + " from " + from;
-            case Input.StreamConnected(long stream) -> "stream " + stream + " is up";
+            case Input.StreamConnected(long stream) -> "stream " + stream + " connected";
             case Input.StreamBytes(long stream, var bytes) -> bytes.remaining() + " bytes on stream " + stream;
             case Input.StreamDrained(long stream) -> "stream " + stream + " has drained";
             case Input.StreamEnded(long stream) -> "the end of stream " + stream;
@@ -206,7 +206,7 @@ public final class Replay {
         };
     }
 
-    /** An effect in a few words. */
+    /** Returns a short description of an effect. */
     public static String describe(Effect effect) {
         return switch (effect) {
             case Effect.SendDatagram(var to, var packet) -> packet.remaining() + " bytes to " + to;
@@ -215,9 +215,9 @@ public final class Replay {
             case Effect.EndStream(long stream) -> "end stream " + stream;
             case Effect.CloseStream(long stream) -> "close stream " + stream;
             case Effect.Publish(var event) -> "publish " + event.getClass().getSimpleName();
-            case Effect.Complete(long id, var result) -> "answer command " + id;
-            case Effect.Reject(long id, String reason) -> "refuse command " + id + ": " + reason;
-            case Effect.Resolve(String host, int port) -> "look up " + host;
+            case Effect.Complete(long id, var result) -> "complete command " + id;
+            case Effect.Reject(long id, String reason) -> "reject command " + id + ": " + reason;
+            case Effect.Resolve(String host, int port) -> "resolve " + host;
         };
     }
 }

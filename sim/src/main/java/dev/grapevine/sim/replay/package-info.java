@@ -1,4 +1,7 @@
-/** Gives recorded inputs to the same machine code again, and compares the effects ({@code docs/replay.md}). */
+/**
+ * Deterministic replay: feeds recorded inputs to the same machine code and compares the effects ({@code
+ * docs/replay.md}).
+ */
 @NullMarked
 package dev.grapevine.sim.replay;
 

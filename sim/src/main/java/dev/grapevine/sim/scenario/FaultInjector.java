@@ -209,10 +209,10 @@ final class FaultInjector {
             case "block" -> sim.block(host);
             case "slow" -> sim.slow(host, Duration.ofNanos((long) fault.amount()));
             case "drift" -> sim.drift(host, (long) (fault.amount() * 1_000));
-            case "drop-inbound" -> sim.loseReceived(host, new Loss.Independent(1));
-            case "drop-outbound" -> sim.loseSent(host, new Loss.Independent(1));
-            case "lose-sent" -> sim.loseSent(host, new Loss.Independent(fault.amount()));
-            case "lose-received" -> sim.loseReceived(host, new Loss.Independent(fault.amount()));
+            case "drop-inbound" -> sim.setInboundLoss(host, new Loss.Independent(1));
+            case "drop-outbound" -> sim.setOutboundLoss(host, new Loss.Independent(1));
+            case "lose-sent" -> sim.setOutboundLoss(host, new Loss.Independent(fault.amount()));
+            case "lose-received" -> sim.setInboundLoss(host, new Loss.Independent(fault.amount()));
             case "move" -> move(host);
             case "swap" -> swap(host);
             case "wrong-seed" -> run.joinStrangers(host);
@@ -234,8 +234,8 @@ final class FaultInjector {
             case "block" -> sim.unblock(host);
             case "slow" -> sim.slow(host, Duration.ZERO);
             case "drift" -> sim.drift(host, 0);
-            case "drop-inbound", "lose-received" -> sim.loseReceived(host, Loss.NONE);
-            case "drop-outbound", "lose-sent" -> sim.loseSent(host, Loss.NONE);
+            case "drop-inbound", "lose-received" -> sim.setInboundLoss(host, Loss.NONE);
+            case "drop-outbound", "lose-sent" -> sim.setOutboundLoss(host, Loss.NONE);
             case "swap" -> swap(host);
             default -> {} // the others have no end
         }

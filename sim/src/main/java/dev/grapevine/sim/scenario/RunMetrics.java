@@ -168,8 +168,8 @@ final class RunMetrics implements Observer {
 
     /** Whether no cut separates the two hosts. A member behind a cut is rightly seen as dead. */
     private boolean isOpen(Host observer, Host member, long now) {
-        return sim.network().isOpen(observer, member, true, now)
-                && sim.network().isOpen(member, observer, true, now);
+        return sim.network().isReachable(observer, member, true, now)
+                && sim.network().isReachable(member, observer, true, now);
     }
 
     private static boolean speaks(Host host) {

@@ -158,9 +158,9 @@ class ScenarioTest {
         String source = file("network { latency { model = matrix, between = [[1ms, 40ms], [50ms, 2ms]] } }");
         Latency latency = Scenario.read(source, 1, Map.of()).link.latency();
         var random = Rng.generator(1);
-        assertThat(latency.drawNanos(0, 1, random)).isEqualTo(40_000_000);
-        assertThat(latency.drawNanos(3, 2, random)).isEqualTo(50_000_000);
-        assertThat(latency.drawNanos(2, 4, random)).isEqualTo(1_000_000);
+        assertThat(latency.sampleNanos(0, 1, random)).isEqualTo(40_000_000);
+        assertThat(latency.sampleNanos(3, 2, random)).isEqualTo(50_000_000);
+        assertThat(latency.sampleNanos(2, 4, random)).isEqualTo(1_000_000);
     }
 
     @Test

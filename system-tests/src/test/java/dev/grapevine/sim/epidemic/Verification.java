@@ -91,16 +91,16 @@ public final class Verification {
     }
 
     static Check check(Theory.Reference reference, Summary summary) {
-        Summary.Statistic ours = reference.measure().of(summary);
+        Summary.Statistic ours = reference.metric().of(summary);
         double sdOfOne = Double.isNaN(reference.sd()) ? ours.sd() : Math.max(ours.sd(), reference.sd());
-        if (reference.measure() == Theory.Metric.COMPLETE) {
+        if (reference.metric() == Theory.Metric.COMPLETE) {
             sdOfOne = Math.max(sdOfOne, Math.sqrt(reference.expected() * (1 - reference.expected())));
         }
         double variance = sdOfOne * sdOfOne / summary.runs();
         if (reference.runs() > 0) variance += sdOfOne * sdOfOne / reference.runs();
         double tolerance = reference.rounding();
         boolean rounds =
-                reference.measure() == Theory.Metric.ROUNDS || reference.measure() == Theory.Metric.ROUNDS_TO_QUIET;
+                reference.metric() == Theory.Metric.ROUNDS || reference.metric() == Theory.Metric.ROUNDS_TO_QUIET;
         if (reference.runs() > 0 && rounds) tolerance += 0.02;
         double excess = Math.abs(ours.mean() - reference.expected()) - tolerance;
         double deviation = excess <= 0 ? 0 : variance == 0 ? Double.POSITIVE_INFINITY : excess / Math.sqrt(variance);

@@ -3,11 +3,11 @@ package dev.grapevine.sim.epidemic;
 import java.util.Arrays;
 
 /** Counts the informed nodes after each round. */
-final class Tally {
+final class InformedCounts {
     private long[] informed = new long[64];
     private int size;
 
-    Tally(long atStart) {
+    InformedCounts(long atStart) {
         add(atStart);
     }
 
@@ -24,14 +24,17 @@ final class Tally {
         return informed[size - 1];
     }
 
-    /** Mean round of delivery over the nodes reached: each round adds those that were uninformed when it began. */
+    /**
+     * Returns the mean delivery round over the nodes reached. Each round contributes the nodes that were uninformed at
+     * its start.
+     */
     private double meanReception() {
         double waiting = 0;
         for (int i = 0; i < size - 1; i++) waiting += last() - informed[i];
         return waiting / last();
     }
 
-    RunResult outcome(double rounds, long payloads, long checkedPayloads, long contacts, long live) {
+    RunResult toResult(double rounds, long payloads, long checkedPayloads, long contacts, long live) {
         return new RunResult(
                 rounds,
                 Arrays.copyOf(informed, size),
